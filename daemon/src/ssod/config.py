@@ -1,7 +1,5 @@
 """Reads and checks `ssod.toml`, the configuration file of ssod. The file contains no secret."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable

@@ -38,8 +38,6 @@ SsodError
 └── ConfigurationRefused            the configuration is not valid; not an answer of the API
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import msgspec

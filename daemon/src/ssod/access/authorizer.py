@@ -3,8 +3,6 @@
 This also works while the database cannot be reached, because the server has a copy of the rights.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Callable, Collection, Iterable, Sequence

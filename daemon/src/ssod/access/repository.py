@@ -2,8 +2,6 @@
 revoked certificates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from datetime import datetime
 

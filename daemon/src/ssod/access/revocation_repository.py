@@ -4,8 +4,6 @@ A revocation is for a public key. So it also applies to other certificates with 
 are deleted from the table, because TLS refuses them anyway.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 

@@ -2,8 +2,6 @@
 this server.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ssod.access.authorizer import Authorizer

@@ -1,7 +1,5 @@
 """Routes for the environment-wide roles, and for SSO as a whole."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from ssod.access.roles import RoleService

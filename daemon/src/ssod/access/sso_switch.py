@@ -2,8 +2,6 @@
 still works.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from ssod.access.authorizer import Authorizer

@@ -2,8 +2,6 @@
 tries it again a few times.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

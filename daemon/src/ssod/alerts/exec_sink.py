@@ -1,7 +1,5 @@
 """Starts the configured program for each event, with the message on its standard input."""
 
-from __future__ import annotations
-
 import os
 import signal
 import stat

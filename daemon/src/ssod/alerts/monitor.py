@@ -1,7 +1,5 @@
 """Checks regularly for events, such as a lost master, and sends messages about them to the configured webhook and program."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 

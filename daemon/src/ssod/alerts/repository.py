@@ -4,8 +4,6 @@ records it first may send it.
 Times are by the database's clock.
 """
 
-from __future__ import annotations
-
 from sqlalchemy import delete, insert, select, update
 
 from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport

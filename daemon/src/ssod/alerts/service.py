@@ -5,8 +5,6 @@ If the database itself is lost, servers cannot record events. Then only the serv
 says that this server cannot reach the database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import UTC, datetime
 

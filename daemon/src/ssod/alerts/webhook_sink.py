@@ -1,7 +1,5 @@
 """The webhook for events: one request for each event. Only the status of the answer is used."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 

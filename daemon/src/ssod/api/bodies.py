@@ -1,7 +1,5 @@
 """Decodes the bodies of requests, and refuses those that do not fit their route. An error message never quotes the body."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from typing import TypeVar

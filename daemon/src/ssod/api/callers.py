@@ -4,8 +4,6 @@ Users and groups may come from a directory such as LDAP, which may be slow or do
 A known caller waits at most half a second, and then keeps its previous groups.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor

@@ -4,8 +4,6 @@ loopback_peer.py identifies the caller. A request is refused if its Host header 
 web site could have sent it (DNS rebinding).
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

@@ -5,8 +5,6 @@ socket in this network namespace. This identifies the user of a browser, and the
 that user.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from contextlib import suppress

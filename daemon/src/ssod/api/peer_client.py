@@ -1,7 +1,5 @@
 """The client for requests to other servers: mutual TLS with the enrolled name, and short time limits."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import time

@@ -1,7 +1,5 @@
 """Keeps connections to other servers open for a few seconds, for the next request. Closes them soon if a host is silent."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

@@ -5,8 +5,6 @@ decrypt one value, or read a cached configuration.
 See docs/internals/adr/0002-http-stack.md. `scope["peer"]` is a UnixPeer or a TlsPeer, determined once for each connection.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

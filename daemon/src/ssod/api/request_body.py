@@ -1,7 +1,5 @@
 """Reads the bodies of requests. A large one is read only if the caller has a role for it, and if there is room in memory."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress

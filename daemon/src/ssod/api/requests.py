@@ -1,7 +1,5 @@
 """The bodies of the API's requests, as in docs/reference/api.md. Unknown members are refused."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Annotated, Literal
 

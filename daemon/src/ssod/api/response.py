@@ -1,7 +1,5 @@
 """HTTP answers of ssod: a document, or a problem as in RFC 9457."""
 
-from __future__ import annotations
-
 from http import HTTPStatus
 from typing import NamedTuple
 

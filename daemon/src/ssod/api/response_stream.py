@@ -1,7 +1,5 @@
 """Sends large answers in parts, as fast as their clients read them, and limits the memory that unread answers take."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable
 from typing import Final, NamedTuple

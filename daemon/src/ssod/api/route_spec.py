@@ -3,8 +3,6 @@
 daemon/openapi.py creates the OpenAPI document from it. app.py refuses query parameters that are not in it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Annotated, Any, Final, NamedTuple, NewType

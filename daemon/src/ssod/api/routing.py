@@ -1,7 +1,5 @@
 """Declares routes: `@route` describes a handler, and `RouteGroup` collects the handlers of a class."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from inspect import isawaitable
 from types import MethodType, NoneType, UnionType

@@ -4,8 +4,6 @@ First, a mark in the application's row says which data will be deleted. From the
 mark stays until all of the data is deleted, so an interrupted deletion can be continued.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sqlalchemy import Connection, Table, delete, exists, select, update

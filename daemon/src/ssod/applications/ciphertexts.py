@@ -1,7 +1,5 @@
 """Encrypts, decrypts and compares the values of a configuration or mapping, field by field."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 

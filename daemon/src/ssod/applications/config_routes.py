@@ -1,7 +1,5 @@
 """Routes for the configurations of an application."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 

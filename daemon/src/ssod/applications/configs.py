@@ -3,8 +3,6 @@
 A cache keeps the encrypted values that this server has read (common/cache.py).
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Container, Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Encrypts and decrypts values that a program stores itself: one value, or a batch of up to 1,000."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Routes that encrypt and decrypt values."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from functools import partial
 

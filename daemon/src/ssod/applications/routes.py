@@ -1,7 +1,5 @@
 """Routes for applications."""
 
-from __future__ import annotations
-
 import msgspec
 
 from ssod.api.app import Request

@@ -1,7 +1,5 @@
 """Creates, changes and deletes applications: their type, their fields, and who may use them."""
 
-from __future__ import annotations
-
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.plan import ApplicationSpec, describe_data_deletions, plan_application_change, unusable_application_reasons
 from ssod.applications.repository import ApplicationRepository, removed_fields, require_empty_application, require_expected_version

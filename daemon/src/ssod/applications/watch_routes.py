@@ -1,7 +1,5 @@
 """The route that reports changes of one application, or of everything that the caller may read."""
 
-from __future__ import annotations
-
 import asyncio
 
 from ssod.api.app import Request

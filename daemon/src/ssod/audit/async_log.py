@@ -4,8 +4,6 @@ work.
 `AuditLog.problem` says what is wrong with the log. The status, the health and the metrics show it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

@@ -207,7 +207,7 @@ def count_torn_line_bytes(path: Path) -> int:
 
 
 def _read_lines_backwards(path: Path) -> Iterator[bytes]:
-    """Yield the text between the line ends of a file, starting with the last one. Lines longer than LOG_READ_CHUNK_BYTES are cut."""
+    """Yield the text between the line ends of a file, the last one first. Lines longer than LOG_READ_CHUNK_BYTES are cut."""
     with path.open("rb") as file:
         position = file.seek(0, os.SEEK_END)
         rest = b""

@@ -3,8 +3,6 @@
 If the journal does not accept a line at once, the line is dropped and counted. Only the audit log file has all lines.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections import OrderedDict

@@ -1,7 +1,5 @@
 """A log file with reserved space, so that lines can still be written when the disk is full."""
 
-from __future__ import annotations
-
 import errno
 import os
 import threading

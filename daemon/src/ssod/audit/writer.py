@@ -2,8 +2,6 @@
 (core/audit.py).
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections import deque

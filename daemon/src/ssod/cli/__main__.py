@@ -1,7 +1,5 @@
 """The entry point of `ssoctl`: runs one of the few fast commands, or loads all the others."""
 
-from __future__ import annotations
-
 import errno
 import gc
 import os

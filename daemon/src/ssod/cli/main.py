@@ -1,7 +1,5 @@
 """Connects the commands, and converts their errors to an exit code and a few lines on standard error."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from functools import cache

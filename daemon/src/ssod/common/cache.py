@@ -4,8 +4,6 @@ While the database is lost, `ssod` answers from the copies, and says how old the
 Like the database, the cache has ciphertexts, and never plaintext.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable

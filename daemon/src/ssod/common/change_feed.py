@@ -3,8 +3,6 @@
 daemon/change_dispatcher.py receives the changes from the database. While it has no connection, any copy may be outdated.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable, Sequence

@@ -2,8 +2,6 @@
 fill the disk.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from contextlib import suppress
 

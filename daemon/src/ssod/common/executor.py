@@ -2,8 +2,6 @@
 the audit lines of the request have been written.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from collections.abc import Callable

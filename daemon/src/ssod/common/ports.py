@@ -1,7 +1,5 @@
 """Defines what the services need from outside: the clock, the audit log, and the other servers."""
 
-from __future__ import annotations
-
 from typing import NamedTuple, Protocol
 
 from ssod.core.access import Caller

@@ -8,8 +8,6 @@ An attacker could change a line, and compute all later hashes again. Only an anc
 number and hash (`AuditLogHead`), stored where the attacker cannot write.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections import OrderedDict

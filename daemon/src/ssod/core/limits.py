@@ -1,7 +1,5 @@
 """All limits for what people and programs may send. A test checks that the table in docs/reference/api.md shows the same limits."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple
 
 LimitUnit = Literal["bytes", "characters", "entries", "seconds", ""]

@@ -2,8 +2,6 @@
 system belongs to a user, group or certificate.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable
 

@@ -2,8 +2,6 @@
 docs/reference/formats.md specifies it.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """Reads the names of systemd units. Only unit types that start processes are allowed."""
 
-from __future__ import annotations
-
 import re
 
 # After a boot, a unit waits this long for ssod to get the keyring and to reach the database (seconds). systemd gives a unit 90 s

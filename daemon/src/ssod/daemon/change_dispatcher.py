@@ -2,8 +2,6 @@
 lost, logs that and connects again.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from ssod.access.authorizer import Authorizer

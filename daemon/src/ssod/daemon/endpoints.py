@@ -1,7 +1,5 @@
 """Serves the routes on all sockets and ports of a server."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import ssl

@@ -1,7 +1,5 @@
 """Creates this server from its configuration: its state, its context and its services."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import partial

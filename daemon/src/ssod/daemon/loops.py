@@ -1,7 +1,5 @@
 """Lists the checks that a server repeats in the background, with their intervals."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Runs the process of ssod: start, reload and stop."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -1,7 +1,5 @@
 """Generates the OpenAPI 3.1 document of the API from the routes and their structs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """The route that returns the description of all routes."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Any
 

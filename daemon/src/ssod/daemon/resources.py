@@ -1,7 +1,5 @@
 """Opens what a server uses outside its event loop: the database, the audit log, and threads for blocking calls."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from contextlib import AsyncExitStack, closing

@@ -1,7 +1,5 @@
 """Collects the routes of all features."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

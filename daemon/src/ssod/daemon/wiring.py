@@ -1,7 +1,5 @@
 """Creates the services of a server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from ssod.access.repository import AccessRepository

@@ -6,8 +6,6 @@ Servers keep copies of most data. If a transaction changes such data, it must ca
     announce(connection, Change("config", application, name))
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -95,7 +93,7 @@ def encode_change(change: Change) -> str:
 
 
 def encode_change_origin(schema: str, sent: str) -> str:
-    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction."""
+    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change: PostgreSQL drops equal notifications of a transaction."""
     return f"{schema}\n{sent}"
 
 

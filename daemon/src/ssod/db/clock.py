@@ -1,7 +1,5 @@
 """Reads the database's clock. All servers use this clock for times that they compare, because their own clocks may differ."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

@@ -2,8 +2,6 @@
 even while threads wait for an answer.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import threading

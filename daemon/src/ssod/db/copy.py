@@ -1,7 +1,5 @@
 """Copies an SSO database into a new one, for example from SQLite to PostgreSQL."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runs transactions on the SSO database. Converts the errors of the database and its driver to errors of `ssod.errors`."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager

@@ -1,7 +1,5 @@
 """Connects to the SSO database. The time limits are short, so that requests get an error soon if the database is lost."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket

@@ -5,8 +5,6 @@ Each method that writes is one transaction. Methods block, so call them outside 
 they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime

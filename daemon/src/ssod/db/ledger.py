@@ -1,7 +1,5 @@
 """Reads what the SSO database has of the ledger (core/ha/ledger.py), and writes signed records."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Reads a large table in parts, in the order of its primary key."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby

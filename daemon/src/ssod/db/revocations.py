@@ -1,7 +1,5 @@
 """Revokes certificates in a transaction that also changes other data, for example the one that removes a server."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from sqlalchemy import Connection, delete, select, update

@@ -1,7 +1,5 @@
 """Describes the tables of the SSO database for SQLAlchemy. The migrations create them."""
 
-from __future__ import annotations
-
 from sqlalchemy import (
     JSON,
     BigInteger,

@@ -2,8 +2,6 @@
 schema, so never change the columns of this table.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sqlalchemy import Connection, inspect, select, text

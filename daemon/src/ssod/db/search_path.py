@@ -1,7 +1,5 @@
 """Chooses the PostgreSQL schema for the tables of an environment. It must never choose those of another environment."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, NamedTuple
 

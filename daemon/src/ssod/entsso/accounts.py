@@ -1,7 +1,5 @@
 """Reads Windows accounts from the files of Enterprise Single Sign-On (ENTSSO). One field can have several accounts."""
 
-from __future__ import annotations
-
 import re
 
 # Names of Windows accounts never contain one of these characters.

@@ -1,7 +1,5 @@
 """Reads the settings files of two tools for ENTSSO: BTDF and GT.BizTalk.SSO.AdminMMC."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from xml.etree.ElementTree import Element

@@ -1,7 +1,5 @@
 """Reads BTDF's spreadsheet (SpreadsheetML 2003), which has one column with settings for each environment."""
 
-from __future__ import annotations
-
 from collections import Counter
 from xml.etree.ElementTree import Element
 

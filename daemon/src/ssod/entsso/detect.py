@@ -1,7 +1,5 @@
 """Detects the type of a file from its content, and calls the right reader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from ssod.core.text import detect_encoding

@@ -1,7 +1,5 @@
 """Converts the bytes of a file to text, and parses text as XML. Corrects mistakes in the XML if it is clear what was meant."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterator

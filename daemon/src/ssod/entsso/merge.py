@@ -1,7 +1,5 @@
 """Combines the applications of several files of ENTSSO, and gives them their names in Holdfast."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace

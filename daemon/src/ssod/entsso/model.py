@@ -1,7 +1,5 @@
 """The content of a file of Enterprise Single Sign-On (ENTSSO), with the terms of ENTSSO. `repr` shows no values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

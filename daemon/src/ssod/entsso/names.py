@@ -1,7 +1,5 @@
 """Converts names of ENTSSO, which may contain any character, to names that Holdfast allows."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Finds placeholders in values, such as `$(Password)`, which a deployment tool should have replaced."""
 
-from __future__ import annotations
-
 import re
 
 _NAME_PATTERN = r"[^\W\d][\w .:-]{0,127}"

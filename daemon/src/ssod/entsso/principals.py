@@ -2,8 +2,6 @@
 roles. Also finds where each account is used.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

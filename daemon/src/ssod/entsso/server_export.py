@@ -2,8 +2,6 @@
 ENTSSO (Microsoft's Enterprise Single Sign-On).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Annotated, Final, Literal

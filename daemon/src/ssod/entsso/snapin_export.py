@@ -1,7 +1,5 @@
 """Reads the exports of the Windows snap-in SSO Application Configuration: lists of keys and values, which may be encrypted."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

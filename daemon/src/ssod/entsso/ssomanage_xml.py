@@ -1,7 +1,5 @@
 """Reads the XML files of `ssomanage`, the command of ENTSSO: applications, mappings, and settings of the whole system."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element

@@ -1,7 +1,5 @@
 """Translates an application of ENTSSO to an application of Holdfast, and lists what Holdfast does not have."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Defines the document of an exported store: all applications with their data, and the roles. Values are ciphertexts."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

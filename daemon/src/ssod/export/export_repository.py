@@ -1,7 +1,5 @@
 """Reads everything that belongs to applications and roles, page by page, for an export. Values stay encrypted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Exports everything that belongs to applications and roles. Values stay encrypted, so this needs no keyring."""
 
-from __future__ import annotations
-
 import msgspec
 
 from ssod.common.ports import Call

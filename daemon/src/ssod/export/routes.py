@@ -1,7 +1,5 @@
 """Routes for exporting and importing the whole store, with ciphertexts instead of values."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route

@@ -3,8 +3,6 @@
 core/ha/takeover.py decides when a standby takes over. If two standbys try at the same time, the database accepts only one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial

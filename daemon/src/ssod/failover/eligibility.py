@@ -3,8 +3,6 @@
 A cluster asks this every few seconds, so the answer must come quickly, even if the database or the disk does not answer.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from typing import NamedTuple

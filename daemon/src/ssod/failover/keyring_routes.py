@@ -1,7 +1,5 @@
 """Routes with which enrolled servers fetch the keyring, and notify each other of a new one."""
 
-from __future__ import annotations
-
 from ssod import __version__
 from ssod.api.app import Request
 from ssod.api.requests import NoticeBody

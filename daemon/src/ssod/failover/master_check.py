@@ -1,7 +1,5 @@
 """Finds out whether this master can hand out the keyring. If it cannot, a standby replaces it (failover/auto_takeover.py)."""
 
-from __future__ import annotations
-
 import asyncio
 
 from ssod.common.ports import PeerFailed

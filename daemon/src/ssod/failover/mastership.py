@@ -1,7 +1,5 @@
 """Makes this server the master, or ends its mastership. The database refuses this if another server was faster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Shows which servers could replace a lost master, and lets people pause automatic takeovers."""
 
-from __future__ import annotations
-
 from ssod.common.ports import Call
 from ssod.core.alerts.candidates import Candidate, list_master_candidates
 from ssod.core.ha.takeover import Pause, TakeoverState

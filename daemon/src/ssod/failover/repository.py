@@ -4,8 +4,6 @@ of the standbys.
 Times are by the database's clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 
@@ -45,7 +43,7 @@ def _takeover_from_row(row: Any) -> Takeover:
 
 
 def _read_latest_takeovers(connection: Connection) -> tuple[Takeover, ...]:
-    """The last MAX_TAKEOVERS_PER_WINDOW takeovers, newest first. Sort them by epoch, not by time, because clocks may be set back."""
+    """The last MAX_TAKEOVERS_PER_WINDOW takeovers, newest first. Sort by epoch, not by time, because clocks may be set back."""
     rows = connection.execute(select(t.takeover).order_by(t.takeover.c.epoch.desc()).limit(MAX_TAKEOVERS_PER_WINDOW))
     return tuple(map(_takeover_from_row, rows))
 

@@ -1,7 +1,5 @@
 """Repairs the SSO database after a rollback: writes back the master, the secrets and the revocations that the servers have seen."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Writes back to the SSO database what it has lost in a rollback."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple

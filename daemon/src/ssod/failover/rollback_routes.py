@@ -1,7 +1,5 @@
 """Routes for rollbacks: servers exchange their ledgers, and an administrator repairs the database."""
 
-from __future__ import annotations
-
 from typing import cast
 
 import msgspec

@@ -1,7 +1,5 @@
 """Routes that make this server the master, or end its mastership."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import ActivateBody, DeactivateBody
 from ssod.api.routing import RouteGroup, route

@@ -1,7 +1,5 @@
 """Routes for takeovers: who could take over from the master, and pauses."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import PauseBody, ResumeBody
 from ssod.api.routing import RouteGroup, route

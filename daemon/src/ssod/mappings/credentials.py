@@ -1,7 +1,5 @@
 """Looks up a caller's own credentials. No role allows a caller to get the credentials of another principal."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads and writes credential mappings in the SSO database. Values are stored encrypted, and nothing here decrypts them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
 from typing import Any

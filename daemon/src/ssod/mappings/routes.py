@@ -1,7 +1,5 @@
 """Routes for credential mappings, for a caller's own credentials, and for tickets."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -2,8 +2,6 @@
 account. Nothing here returns credentials.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Records which single-use tickets were redeemed, so that no server accepts them again."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from sqlalchemy import delete, insert, select

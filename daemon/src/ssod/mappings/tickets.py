@@ -2,8 +2,6 @@
 credentials.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from ssod.access.authorizer import Permit

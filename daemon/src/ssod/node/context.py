@@ -1,7 +1,5 @@
 """The collaborators that the services and routes of one server share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

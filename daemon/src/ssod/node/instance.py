@@ -5,8 +5,6 @@ the directory or of the machine, the lock proves nothing. ssod recognizes a copy
 different.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Holds the keyring in memory. A keyring from the sealed cache expires."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Keeps this server's ledger (core/ha/ledger.py) up to date, in memory and in a file."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

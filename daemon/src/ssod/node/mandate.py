@@ -2,8 +2,6 @@
 cluster creates and removes.
 """
 
-from __future__ import annotations
-
 import os
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Watches this server's own certificate: when it expires, and whether other servers accept it. Also records it in the database."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

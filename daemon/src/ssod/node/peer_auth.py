@@ -1,7 +1,5 @@
 """Identifies an enrolled server by its certificate."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.protocol import TlsPeer
 from ssod.errors import NotEnrolled

@@ -1,7 +1,5 @@
 """Numbers the reads of the database. Several reads can run at the same time, and an older result must not replace a newer one."""
 
-from __future__ import annotations
-
 
 class DatabaseReadOrder:
     def __init__(self) -> None:

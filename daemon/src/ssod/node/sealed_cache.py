@@ -5,8 +5,6 @@ A server never encrypts with a keyring from this cache. Without a restart, a ser
 memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import NamedTuple

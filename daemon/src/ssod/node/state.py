@@ -1,7 +1,5 @@
 """Runs the state machine of this server, and decides whether it may encrypt, decrypt or act as the master now."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The last known status of this server's sealed file, certificate, lease and takeovers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from datetime import datetime
 

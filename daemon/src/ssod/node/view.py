@@ -1,7 +1,5 @@
 """What this server knows of the environment: its last read of the database, the enrolled servers, and its ledger."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 

@@ -4,8 +4,6 @@ The routes are in kv.py, system.py and transit.py. They form a separate App on t
 accept such requests.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from dataclasses import replace

@@ -2,8 +2,6 @@
 engine `secret` contains all applications.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable
 from contextlib import suppress

@@ -2,8 +2,6 @@
 could reach this port.
 """
 
-from __future__ import annotations
-
 from ssod.api.loopback_listener import LoopbackApp
 from ssod.api.protocol import LoopbackPeer, Peer
 from ssod.api.request_body import Headers

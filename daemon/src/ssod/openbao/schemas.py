@@ -1,7 +1,5 @@
 """What clients of the OpenBao API send and receive. Clients also send members that are not defined here; ssod ignores those."""
 
-from __future__ import annotations
-
 from typing import Annotated, Generic, TypeVar
 
 import msgspec

@@ -1,7 +1,5 @@
 """What clients of the OpenBao API request before they read a secret: the engine of a path, their own identity, and health."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from typing import Annotated

@@ -2,8 +2,6 @@
 This needs no running ssod.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 

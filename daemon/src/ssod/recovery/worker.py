@@ -5,8 +5,6 @@ The process reads one JSON request from standard input and writes one JSON answe
 a pipe, never through argv or the environment. When the process ends, no key is left in memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

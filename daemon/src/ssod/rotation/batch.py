@@ -2,8 +2,6 @@
 stores them.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from ssod.applications.configs import config_place

@@ -1,7 +1,5 @@
 """Keeps the progress of a re-encryption in the memory of the master, so that requests for the status do not need the database."""
 
-from __future__ import annotations
-
 from typing import Literal, get_args
 
 from ssod.core.ha.state import Mastership

@@ -3,8 +3,6 @@
 Each method that writes is one transaction. It raises an error if the caller is not the master any more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from typing import Literal, NamedTuple

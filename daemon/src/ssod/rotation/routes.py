@@ -1,7 +1,5 @@
 """Routes for a rotation of the master secret. Each step is a request that can be repeated."""
 
-from __future__ import annotations
-
 import msgspec
 
 from ssod.api.app import Request

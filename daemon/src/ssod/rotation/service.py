@@ -11,8 +11,6 @@ continue with the next step.
 5. `prune`, much later: removes retired secrets from the keyrings if nothing needs them any more.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta

@@ -5,8 +5,6 @@ each request with one line. The process ends when its input ends, for example if
 through argv or the environment.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Starts the process that re-encrypts values (worker.py), sends it the batches, and ends it after the last one."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 

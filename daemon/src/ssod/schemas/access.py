@@ -1,7 +1,5 @@
 """Answers about the members of roles, and whether SSO is enabled."""
 
-from __future__ import annotations
-
 from ssod.schemas.base import ApiAnswer, Time
 
 

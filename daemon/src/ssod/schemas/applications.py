@@ -1,7 +1,5 @@
 """Answers about applications and their data: encrypted values, configurations, and grants to systemd units."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """The base class of all answers, and types for their values."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Annotated, overload
 

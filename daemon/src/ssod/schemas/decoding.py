@@ -1,7 +1,5 @@
 """Decodes answers that may come from an ssod of another version."""
 
-from __future__ import annotations
-
 from functools import reduce
 from operator import or_
 from types import UnionType

@@ -1,7 +1,5 @@
 """The answer to an import of an exported store."""
 
-from __future__ import annotations
-
 import msgspec
 
 

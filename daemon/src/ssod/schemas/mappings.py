@@ -1,7 +1,5 @@
 """Answers about credential mappings, credentials, and tickets."""
 
-from __future__ import annotations
-
 from ssod.schemas.applications import Changes
 from ssod.schemas.base import ApiAnswer, Time
 

@@ -1,7 +1,5 @@
 """Answers about the master, and the servers that could take over from it."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from ssod.core.ha.state import Mastership

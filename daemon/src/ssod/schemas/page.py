@@ -1,7 +1,5 @@
 """The answer that the status page polls (`GET /v1/page`): `Page`, and a struct for each of its parts."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from ssod.core.ha.staleness import ServerStanding

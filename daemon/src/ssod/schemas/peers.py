@@ -1,7 +1,5 @@
 """What a server reports to other servers: its state, its keyring and its ledger."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from ssod.core.ha.ledger import Ledger

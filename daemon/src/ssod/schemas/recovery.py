@@ -1,7 +1,5 @@
 """What the recovery process answers to `ssoctl secret prove` and `ssoctl database recover`."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -1,7 +1,5 @@
 """Answers about a rollback of the database or of a server's disk."""
 
-from __future__ import annotations
-
 from ssod.schemas.base import ApiAnswer, KeyId
 
 

@@ -1,7 +1,5 @@
 """Answers about the master secret, its backups, and the steps of a rotation."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

@@ -1,7 +1,5 @@
 """Answers about the enrolled servers, and the certificates that they refuse."""
 
-from __future__ import annotations
-
 from ssod.core.ha.staleness import ServerStanding
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 

@@ -1,7 +1,5 @@
 """Answers about the state of a server, and about its environment, as far as this server knows it."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from ssod.core.ha.state import Attachment, Mastership

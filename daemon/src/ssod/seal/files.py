@@ -1,7 +1,5 @@
 """Writes and destroys private files. After a crash, a file has its old content or its new one."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -5,8 +5,6 @@ them with systemd-creds, so that only this host can decrypt them, and systemd gi
 state directory, with mode 0600. `pkcs11` is a key on a token.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final, Protocol
 

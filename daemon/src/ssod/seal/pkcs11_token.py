@@ -6,8 +6,6 @@ AES-GCM. So it does not matter that many tokens accept only short data.
 The result is `IV(12) ‖ data key encrypted by the token(48) ‖ nonce(24) ‖ ciphertext+tag`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar

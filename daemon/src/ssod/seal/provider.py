@@ -2,8 +2,6 @@
 configuration has changed.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

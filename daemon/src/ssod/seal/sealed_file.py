@@ -2,8 +2,6 @@
 key that decrypts it. docs/operations/sealing.md describes the format.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Sequence
 from contextlib import suppress

@@ -5,8 +5,6 @@ It reads one JSON request from standard input and writes one JSON answer to stan
 a pipe, never through argv or the environment.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable

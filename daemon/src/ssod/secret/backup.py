@@ -2,8 +2,6 @@
 `age`. secret/service.py records which backup was verified.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import sys

@@ -1,7 +1,5 @@
 """Routes for the master secret, for SSO administrators."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from ssod.api.app import Request

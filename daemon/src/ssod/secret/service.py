@@ -1,7 +1,5 @@
 """Generates the master secret, makes and verifies its backups, restores it, and distributes it to the other servers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Collection

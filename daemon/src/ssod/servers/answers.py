@@ -1,7 +1,5 @@
 """Converts records about servers to answers of the API."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from ssod.common.ports import MasterNoticeResult

@@ -1,7 +1,5 @@
 """Removes a server from the environment, in a way that a restore of the database cannot undo."""
 
-from __future__ import annotations
-
 from ssod.core.ha.ledger import Ledger, server_removal_record, sign_ledger_records
 from ssod.node.context import ServiceContext
 

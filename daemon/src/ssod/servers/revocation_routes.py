@@ -1,7 +1,5 @@
 """Routes for the certificates that every server refuses."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import RevocationBody
 from ssod.api.routing import RouteGroup, route

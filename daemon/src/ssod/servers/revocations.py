@@ -1,7 +1,5 @@
 """Shows and changes the list of revoked certificates. All servers refuse the certificates on this list."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 

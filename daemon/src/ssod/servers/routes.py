@@ -1,7 +1,5 @@
 """Routes that list, enrol and remove servers."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import ServerBody
 from ssod.api.routing import RouteGroup, route

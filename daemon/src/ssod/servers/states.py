@@ -2,8 +2,6 @@
 sees itself.
 """
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Combines the three files of the status page into one, which loads nothing else. Its headers make browsers enforce this."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from importlib.resources import files

@@ -1,7 +1,5 @@
 """The route that returns where the audit log of this server ends."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.routing import RouteGroup, route
 from ssod.node.context import ServiceBase, ServiceContext

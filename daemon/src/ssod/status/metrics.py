@@ -1,7 +1,5 @@
 """Creates the Prometheus metrics of this server. Each request reads the present state."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 

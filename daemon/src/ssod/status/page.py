@@ -2,8 +2,6 @@
 the last lines of the audit log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from datetime import datetime, timedelta
 from typing import NamedTuple

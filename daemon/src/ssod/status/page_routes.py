@@ -1,7 +1,5 @@
 """The status page, and the document that it polls."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.response import Response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, Html

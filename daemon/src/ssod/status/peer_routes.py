@@ -1,7 +1,5 @@
 """Routes with which one server returns the state of all servers."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import LookBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY

@@ -1,7 +1,5 @@
 """Asks every enrolled server for its state, so that people need not log in to each host."""
 
-from __future__ import annotations
-
 import asyncio
 
 import msgspec

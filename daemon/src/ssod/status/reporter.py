@@ -1,7 +1,5 @@
 """Builds the answer of `GET /v1/status`: this server, the database, and the environment as far as this server knows it."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Routes that anybody may use, and the self-test and refresh of one server."""
 
-from __future__ import annotations
-
 from ssod.api.app import Request
 from ssod.api.requests import Empty
 from ssod.api.response import Response, encode_json

@@ -6,8 +6,6 @@ the database or the disk, and the API waits before it answers. Call `wait_for_au
 example before you ask another server.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import ContextVar
 

@@ -1,7 +1,5 @@
 """Reads the clocks of this host."""
 
-from __future__ import annotations
-
 import time
 from datetime import UTC, datetime
 

@@ -3,8 +3,6 @@
 If a look-up is slow, callers get the addresses that the previous look-up found. So a slow nameserver does not delay connections.
 """
 
-from __future__ import annotations
-
 import socket
 import threading
 import time

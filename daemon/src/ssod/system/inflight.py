@@ -1,7 +1,5 @@
 """Counts running operations, so that a caller can wait until all are finished. Use it only from the event loop's thread."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager

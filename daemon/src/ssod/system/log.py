@@ -4,8 +4,6 @@ request.
 If the journal does not accept a line at once, the line is dropped and counted.
 """
 
-from __future__ import annotations
-
 import logging
 import select
 import sys

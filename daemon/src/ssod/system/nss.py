@@ -6,8 +6,6 @@ os.getgrouplist blocks all threads until the directory has answered, and pwd and
 directory that is down.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 The process id alone does not identify this process, because a later process may get the same id.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

@@ -1,7 +1,5 @@
 """Tells systemd the state of this service: ready, reloading, alive or stopping, and one sentence of status."""
 
-from __future__ import annotations
-
 import os
 import socket
 import time

@@ -1,7 +1,5 @@
 """Starts tasks that continue in the background."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, TypeVar

@@ -1,7 +1,5 @@
 """TLS 1.3 with verification on both sides, by the CAs in one file. No option reduces the verification."""
 
-from __future__ import annotations
-
 import hashlib
 import ssl
 from contextlib import suppress

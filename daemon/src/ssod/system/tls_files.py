@@ -1,7 +1,5 @@
 """Reads the files that TLS needs. If one cannot be used, the error names the file and the reason."""
 
-from __future__ import annotations
-
 import codecs
 import re
 import ssl

@@ -1,7 +1,5 @@
 """A thread that runs functions one after the other. It starts a function sooner than Python's ThreadPoolExecutor does."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Reads and writes the grants for systemd units in the SSO database. A grant says which value a unit gets, and under which name."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -2,8 +2,6 @@
 unit_credentials/socket.py.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from ssod.api.app import Request

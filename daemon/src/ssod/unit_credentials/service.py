@@ -4,8 +4,6 @@ name.
 If this server has used a grant before, the grant also works while the database is lost.
 """
 
-from __future__ import annotations
-
 import re
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED

@@ -1,7 +1,5 @@
 """The socket from which systemd loads credentials of units. Each connection gets one value and nothing else."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

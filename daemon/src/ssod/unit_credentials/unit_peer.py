@@ -6,8 +6,6 @@ unit's own control group. systemd fetches credentials in a child process, which 
 unit's program.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

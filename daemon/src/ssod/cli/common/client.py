@@ -1,7 +1,5 @@
 """Sends HTTP requests to ssod's unix socket, and converts every problem document to an exception."""
 
-from __future__ import annotations
-
 import http.client
 import socket
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Durations as people type them: `90s`, `30m`, `12h`, `7d`."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 

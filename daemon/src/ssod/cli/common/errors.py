@@ -10,8 +10,6 @@ CliError                    what is wrong, and what to do next; has the exit cod
 └── TemporaryError          something else that the command needs is not available at the moment
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ssod.cli.common.exit_codes import ExitCode, exit_code_of

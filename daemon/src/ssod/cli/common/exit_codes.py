@@ -1,7 +1,5 @@
 """The meaning of each exit code of `ssoctl`, as in docs/reference/ssoctl.md and at the end of `--help`."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 

@@ -1,7 +1,5 @@
 """Reads input files, and writes private files that are either complete and on the disk, or do not exist."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import stat

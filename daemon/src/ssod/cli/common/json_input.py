@@ -1,7 +1,5 @@
 """Reads one JSON object from a file or standard input. Errors never quote the input."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from pathlib import Path

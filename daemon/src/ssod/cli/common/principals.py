@@ -2,8 +2,6 @@
 exist on other hosts.
 """
 
-from __future__ import annotations
-
 import grp
 import pwd
 import time

@@ -2,8 +2,6 @@
 new line every few seconds.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Asks the person at the terminal to confirm a change, or to type a value. If nobody is there, an error names the option to use."""
 
-from __future__ import annotations
-
 import os
 import select
 import sys

@@ -1,7 +1,5 @@
 """What one run of `ssoctl` passes from its global options to its commands."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Records which changes were done and which one is running, for a correct report after an interruption."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """`ssoctl application`: the applications, who may use them, and the fields of their configurations."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

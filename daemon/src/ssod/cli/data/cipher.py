@@ -1,7 +1,5 @@
 """`ssoctl encrypt` and `ssoctl decrypt`: convert one value from standard input to standard output, byte for byte."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from typing import Annotated

@@ -2,8 +2,6 @@
 taken from the command line.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Annotated

@@ -2,8 +2,6 @@
 a file or standard input, never from its arguments.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

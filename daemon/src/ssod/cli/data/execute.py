@@ -1,7 +1,5 @@
 """`ssoctl exec`: runs a program with values in its environment, or in files that exist only in memory."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """`ssoctl export` and `ssoctl import`: the whole store as a file, with ciphertexts instead of values."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reads the value of one field from a pipe or a file. Errors never quote the value."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from pathlib import Path

@@ -2,8 +2,6 @@
 command line, and are never shown.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

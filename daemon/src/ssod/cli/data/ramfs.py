@@ -6,8 +6,6 @@ has it open. Root may create a ramfs directly. Other users may do this only in a
 for them.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import socket

@@ -1,7 +1,5 @@
 """Lets a command wait for a server that has just booted, and has not reached the database or the master yet."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import TypeVar

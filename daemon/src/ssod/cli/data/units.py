@@ -1,7 +1,5 @@
 """`ssoctl unit-credential`: which value a systemd unit gets, and under which name. These commands never show a value."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

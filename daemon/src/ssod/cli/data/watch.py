@@ -1,7 +1,5 @@
 """`ssoctl config watch`: reports when a configuration changes, and can run a program each time."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import time

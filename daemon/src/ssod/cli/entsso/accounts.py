@@ -1,7 +1,5 @@
 """Reads and completes accounts.yml, where people enter the principals for each Windows account."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`ssoctl original`: imports applications, configurations and mappings from Microsoft's Enterprise Single Sign-On."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

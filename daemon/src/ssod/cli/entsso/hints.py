@@ -2,8 +2,6 @@
 docs/guide/coming-from-entsso.md has the same table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 
 from ssod.cli.common.errors import UsageError

@@ -1,7 +1,5 @@
 """Compares the translated applications with the existing ones, and finds what is new, equal or different. It changes nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any

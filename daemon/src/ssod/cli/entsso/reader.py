@@ -1,7 +1,5 @@
 """Reads files of Enterprise Single Sign-On for `ssoctl original`, and plans the import of their content."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial

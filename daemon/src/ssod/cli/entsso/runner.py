@@ -1,7 +1,5 @@
 """Carries out the plan of an import from Enterprise Single Sign-On. Finished steps are kept. The next run continues after them."""
 
-from __future__ import annotations
-
 import codecs
 import csv
 import io

@@ -4,8 +4,6 @@ They must be fast, because nothing can be encrypted until there is a master agai
 nor rich, nor the client of the other commands.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket

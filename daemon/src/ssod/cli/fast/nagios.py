@@ -4,8 +4,6 @@ why.
 This file imports little, so that even an error at the start of the process gives UNKNOWN.
 """
 
-from __future__ import annotations
-
 import io
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Reads mappings row by row from a table in the form that spreadsheets save. Errors never quote the content."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """The parts of the file that `ssoctl export` writes and `ssoctl import` reads."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 EXPORT_FORMAT_ID = "holdfast store 1"

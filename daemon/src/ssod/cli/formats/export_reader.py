@@ -2,8 +2,6 @@
 completely in memory.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import re

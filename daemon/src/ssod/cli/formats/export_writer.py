@@ -1,7 +1,5 @@
 """Writes the file of `ssoctl export`: YAML with one line for each entry, so that two exports can be compared."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Reads a file for `ssoctl import` that people may have changed, entry by entry. Refuses input that would fill the memory."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Generator, Iterator
 from typing import Any, BinaryIO
 

@@ -1,7 +1,5 @@
 """Divides the entries of an exported store into requests that import them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import NamedTuple, Protocol
 

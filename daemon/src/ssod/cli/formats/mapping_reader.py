@@ -1,7 +1,5 @@
 """Reads mappings from a file one by one, each with its line number. Errors never quote the content."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from enum import StrEnum
 from typing import BinaryIO

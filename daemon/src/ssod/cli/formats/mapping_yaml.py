@@ -1,7 +1,5 @@
 """Reads mappings one by one from a list in YAML or JSON. Errors never quote the content."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Generator, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """`ssoctl backup`: checks backups, and divides the key that opens them into shares. `ssoctl secret` makes and restores backups."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from typing import Annotated

@@ -1,7 +1,5 @@
 """Makes a verified backup file. An older backup stays in place until the new one was read back and opened."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 

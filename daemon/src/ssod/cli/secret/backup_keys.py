@@ -1,7 +1,5 @@
 """The protection of a backup: a passphrase, recipients or an identity. None of them is ever taken from the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -2,8 +2,6 @@
 only one person, its holder, can decrypt. All later backups use the same identity.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

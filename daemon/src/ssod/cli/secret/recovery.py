@@ -2,8 +2,6 @@
 copy for new servers. They work without a running ssod.
 """
 
-from __future__ import annotations
-
 import base64
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`ssoctl database repair`: writes back what the SSO database has lost in a restore or a failover."""
 
-from __future__ import annotations
-
 import typer
 
 from ssod.cli.common.client import api_path

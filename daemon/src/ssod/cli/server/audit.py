@@ -1,7 +1,5 @@
 """`ssoctl audit`: checks whether an audit log was changed, and shows its content. It reads the files directly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Reads a certificate from a file, for `ssoctl servers revoke`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from ssod.cli.common.errors import UsageError

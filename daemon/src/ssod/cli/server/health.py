@@ -1,7 +1,5 @@
 """`ssoctl check-health`: one line and an exit code for Nagios, Icinga and similar monitoring systems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """`ssoctl master`: shows which server is the master, and makes this server the master or ends its mastership."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`ssoctl openapi`: prints the API description of this host's ssod, for code generators."""
 
-from __future__ import annotations
-
 import msgspec
 import typer
 

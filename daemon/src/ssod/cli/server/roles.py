@@ -1,7 +1,5 @@
 """`ssoctl role`: the members of the environment-wide roles."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

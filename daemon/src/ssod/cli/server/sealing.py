@@ -2,8 +2,6 @@
 None of these credentials is ever on the disk unencrypted.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import secrets

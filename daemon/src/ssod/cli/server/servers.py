@@ -1,7 +1,5 @@
 """`ssoctl servers`: the enrolled servers, which get the keyring, and the revoked certificates."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """`ssoctl sso`: disables SSO in the whole environment at once, and enables it again."""
 
-from __future__ import annotations
-
 import typer
 
 from ssod.cli.common.client import Response, api_path

@@ -1,7 +1,5 @@
 """`ssoctl status` and `ssoctl selftest`: the state of this server, as reported by its ssod."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import typer

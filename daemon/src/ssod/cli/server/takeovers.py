@@ -1,7 +1,5 @@
 """`ssoctl master candidates`, `pause` and `resume`: who would take over from a lost master, and pauses of takeovers."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -3,8 +3,6 @@
 The message contains names, times and texts, but no secret and no key.
 """
 
-from __future__ import annotations
-
 import json
 from datetime import datetime
 from typing import NamedTuple

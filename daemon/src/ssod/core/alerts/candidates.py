@@ -1,7 +1,5 @@
 """Lists the servers that could replace the master, in the order in which they would take over, and says why others cannot."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Each server decides about its own state. Every server can decide whether there i
 master last confirmed its mastership, and what time it is now. Only the master decides about the other events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The Prometheus alerts in roles/monitoring/templates/rules.yml.j2 report the same
 core/alerts/conditions.py decides which events are active.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from typing import NamedTuple

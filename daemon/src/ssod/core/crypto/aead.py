@@ -4,8 +4,6 @@ The key has 256 bits. The nonce has 192 random bits, so no nonce occurs twice. T
 subkey, through the CMAC-based KDF of NIST SP 800-108r1. AES-GCM then encrypts with this subkey and the second half of the nonce.
 """
 
-from __future__ import annotations
-
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM

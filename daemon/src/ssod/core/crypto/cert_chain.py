@@ -1,7 +1,5 @@
 """Finds the chain of a certificate up to a trusted CA, and the certificate in it that expires first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple

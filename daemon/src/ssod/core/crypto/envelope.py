@@ -4,8 +4,6 @@ An envelope belongs to one place, such as a field of a configuration. In another
 the key and the nonce.
 """
 
-from __future__ import annotations
-
 import binascii
 import struct
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A type for key bytes that never prints them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 

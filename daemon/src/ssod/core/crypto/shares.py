@@ -5,8 +5,6 @@ Fewer than k shares reveal nothing. Each share has a checksum and the name of it
 wrong.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from typing import Annotated, Final

@@ -1,7 +1,5 @@
 """Reads the key, the serial number and the purpose of a certificate."""
 
-from __future__ import annotations
-
 import hashlib
 
 from cryptography import x509

@@ -1,7 +1,5 @@
 """Decides how long a server may use the keyring in its sealed cache while the master is lost."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import msgspec

@@ -20,8 +20,6 @@ A server with a problem does not take over, and nobody can promote it. In a clus
 role. The status and `ssoctl master candidates` show the text.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """The events that the state machine of a server receives, and the effects that its caller must carry out."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from ssod.core.ha.state import DuplicateDaemon, Instant

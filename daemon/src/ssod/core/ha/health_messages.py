@@ -1,7 +1,5 @@
 """Decides whether this server may encrypt now, and describes its state in one sentence."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from ssod.core.audit import AuditProblem

@@ -1,7 +1,5 @@
 """Decides what a person must do if this server cannot encrypt. That depends on the cause, and on who replaces a lost master."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from ssod.core.ha.state import Attachment, Mastership, ServerHaState

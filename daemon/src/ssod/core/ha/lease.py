@@ -2,8 +2,6 @@
 same name.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

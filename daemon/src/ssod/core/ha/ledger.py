@@ -3,8 +3,6 @@
 A ledger only grows. So the ledgers of the database and of all servers can be merged in any order.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta

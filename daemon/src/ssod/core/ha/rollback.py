@@ -1,7 +1,5 @@
 """Decides what a rollback means for one server. A rollback puts the database or a disk back to an earlier moment."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from datetime import datetime, timedelta
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Decides whether the last report of a server is too old to be used."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Literal
 

@@ -3,8 +3,6 @@
 `Attachment` says whether this server reaches the master. `Mastership` says whether this server is the master itself.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from enum import StrEnum

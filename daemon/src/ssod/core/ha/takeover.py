@@ -4,8 +4,6 @@ A wrong or late decision here cannot cause two masters. The database accepts onl
 then waits until the earlier master can no longer act (core/ha/state.py).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple

@@ -5,8 +5,6 @@ lately), and whether it is the master.
 not in the table for the present mastership, `step_state_machine` raises an error, because that is a bug.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

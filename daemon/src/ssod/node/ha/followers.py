@@ -1,7 +1,5 @@
 """Keeps track of the servers that ask this master for the keyring. Each one asks again as soon as it has an answer."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Writes this server's state to the database, together with the number and chain of the last line in its audit log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 A server only learns from the answers to its own requests. If it knows more than the other one, it asks the other one to call back.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
 from contextlib import suppress

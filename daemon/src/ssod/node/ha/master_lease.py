@@ -3,8 +3,6 @@
 The database names the master. core/ha/lease.py decides whether that means this ssod, or another one with the same name.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

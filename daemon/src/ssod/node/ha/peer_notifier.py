@@ -2,8 +2,6 @@
 asks the master for the keyring.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable
 

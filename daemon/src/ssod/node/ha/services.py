@@ -1,7 +1,5 @@
 """Creates the objects that keep this server in step with the database and the other servers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

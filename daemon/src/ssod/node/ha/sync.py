@@ -1,7 +1,5 @@
 """Reads the database, and applies what it says to this server. The daemon's loops decide when."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Creates the first schema, and the row for the environment with a new id."""
 
-from __future__ import annotations
-
 import uuid
 
 import sqlalchemy as sa

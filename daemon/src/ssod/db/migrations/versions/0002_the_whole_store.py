@@ -2,8 +2,6 @@
 each server's audit log.
 """
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -1,7 +1,5 @@
 """Adds a table for the certificates that servers use, and for those that are revoked."""
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

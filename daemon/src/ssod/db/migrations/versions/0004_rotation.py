@@ -2,8 +2,6 @@
 neither.
 """
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -1,7 +1,5 @@
 """Adds a table from which an older ssod learns whether it can use this schema. `migrate` writes its row."""
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -2,8 +2,6 @@
 list of servers again. A trigger updates it, so that this also works if an older ssod enrols a server.
 """
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -1,7 +1,5 @@
 """Adds the time when the current epoch began. A trigger writes it, so that this also works if an older ssod becomes the master."""
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -2,8 +2,6 @@
 copy of its machine. Older versions of ssod do not write these columns.
 """
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 

@@ -1,7 +1,5 @@
 """Adds the table for records that are authenticated with the master secret, such as that of a prune."""
 
-from __future__ import annotations
-
 import sqlalchemy as sa
 from alembic import op
 
