@@ -3,7 +3,7 @@
 SsodError
 ├── Refused                    409  a rule forbids the request in the present state
 │   ├── StaleEpoch                  another master has been activated
-│   ├── StaleMasterSecret                    the master secret has changed meanwhile
+│   ├── StaleMasterSecret           the master secret has changed meanwhile
 │   ├── VersionConflict             somebody else wrote first
 │   ├── MasterSecretExists / NoMasterSecret
 │   ├── NotMaster
@@ -12,7 +12,7 @@ SsodError
 │   ├── RestoreRefused              lists every failed condition
 │   ├── ApplicationInUse
 │   ├── ImportRefused               lists every failed condition
-│   ├── WouldLoseData                    lists everything that would be lost
+│   ├── WouldLoseData               lists everything that would be lost
 │   ├── WouldLockOutCaller
 │   ├── UnitCredentialTaken
 │   ├── ExternalIdTaken             the external account belongs to another principal
@@ -24,17 +24,17 @@ SsodError
 │   ├── WrongPassphrase, SharesRefused, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld
 │   ├── ApplicationIncomplete       lists everything that is missing
 │   └── InvalidValue
-├── Malformed                  400  the request is wrong (subclasses: 405, 408, 412, 413, 415, 421, 431)
-│   └── OpenBaoFeatureNotSupported                a part of the OpenBao API that ssod does not have
+├── MalformedRequest           400  the request is wrong (subclasses: 405, 408, 412, 413, 415, 421, 431)
+│   └── OpenBaoFeatureNotSupported  a part of the OpenBao API that ssod does not have
 ├── Forbidden                  403  UnknownCaller, CertificateRevoked, NotEnrolled, SsoDisabled, ApplicationDisabled
 │   └── MappingDisabled, TicketsNotAllowed
 ├── NotFound                   404  the only answer that means that something does not exist
 ├── Unavailable                503  a temporary problem
 │   ├── MasterLost, NoKeyring, NotBackedUp
 │   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed
-│   ├── Busy                        too many large requests at the moment
+│   ├── ServerBusy                  too many large requests at the moment
 │   └── AuditUnavailable
-├── DatabaseSchemaRefused                   the database's schema does not fit this version; not an answer of the API
+├── DatabaseSchemaRefused           the database's schema does not fit this version; not an answer of the API
 └── ConfigurationRefused            the configuration is not valid; not an answer of the API
 """
 

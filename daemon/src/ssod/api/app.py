@@ -99,7 +99,7 @@ class Request(NamedTuple):
         return b", ".join(values) if values else None
 
     def decode_body(self, body_type: type[T]) -> T:
-        """The body as a struct. Raises Malformed."""
+        """The body as a struct. Raises MalformedRequest."""
         return body_decoder(body_type)(self.body)
 
     def if_none_match_tags(self) -> Container[str]:
@@ -404,7 +404,7 @@ def _first_two_path_segments(path: str) -> str:
 
 
 def _reject_precondition_headers(headers: list[tuple[bytes, bytes]]) -> None:
-    """Raises PreconditionNotTaken for If-Match and similar headers. A change that ignored them could overwrite somebody's work."""
+    """Raises PreconditionNotSupported for If-Match and similar headers. A change that ignored them could overwrite other work."""
     if any(name in _PRECONDITION_HEADERS for name, _ in headers):
         raise PreconditionNotSupported(
             "If-Match and If-None-Match are not supported for changes", next_step="give `if_version` in the body"

@@ -192,7 +192,7 @@ class PeerClient:
 
 
 def decode_notice_answer(content: bytes) -> NoticeAnswer:
-    """Raises an exception in UNREADABLE."""
+    """Raises an exception in MSGSPEC_DECODE_ERRORS."""
     return msgspec.json.decode(content, type=NoticeAnswer)
 
 

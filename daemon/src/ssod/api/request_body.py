@@ -90,7 +90,7 @@ class BodyReader:
             await self.read(MAX_BODY_BYTES_WITHOUT_ROLE)
 
     async def read(self, limit: int) -> None:
-        """Read until the body is complete or larger than `limit`. Raises Malformed, WrongContentType."""
+        """Read until the body is complete or larger than `limit`. Raises MalformedRequest, WrongContentType."""
         while not self._is_complete and self._received_bytes <= limit:
             await self._receive_chunk()
             if self._received_bytes:
@@ -132,7 +132,7 @@ class BodyMemoryBudget:
         """Read the rest of a body. Returns how many bytes of memory are reserved for it. Pass this number to `release` after the
         request.
 
-        Raises Malformed and its subclasses, Busy, and the errors of `admit`.
+        Raises MalformedRequest and its subclasses, ServerBusy, and the errors of `admit`.
         """
         # Allow a large body only on routes that require a role. No other route needs one.
         limit = spec.max_body_bytes if spec.body is not None and spec.action in ROLES_BY_RIGHT else MAX_BODY_BYTES_WITHOUT_ROLE

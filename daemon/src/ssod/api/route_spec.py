@@ -87,11 +87,12 @@ WAIT_PARAMETER: Final = QueryParameter("wait", Annotated[float, msgspec.Meta(ge=
 class RouteSpec:
     """The description of one route.
 
-    `action`: the action in core.access.RIGHTS that the caller must be allowed to do, or ANYBODY, or ENROLLED. `answer`: the type of
-    the content if the status is 200, for example `str` for text or `Html` for a page. None means status 204, without content.
-    `problems`: its refusals, besides those that `all_problems` adds. `conditional`: it accepts If-None-Match, and answers with an
-    ETag or 304. `other_answers`: the content of answers with another status, such as 503, if it is not a problem document.
-    `max_body_bytes`: the largest body. `openbao`: the route belongs to the OpenBao API, so its refusals have the form of that API.
+    `action`: the action in core.access.ROLES_BY_RIGHT that the caller must be allowed to do, or OPEN_TO_ANYBODY, or
+    ENROLLED_SERVERS_ONLY. `answer`: the type of the content if the status is 200, for example `str` for text or `Html` for a page.
+    None means status 204, without content. `problems`: its refusals, besides those that `all_problems` adds. `conditional`: it
+    accepts If-None-Match, and answers with an ETag or 304. `other_answers`: the content of answers with another status, such as
+    503, if it is not a problem document. `max_body_bytes`: the largest body. `openbao`: the route belongs to the OpenBao API, so
+    its refusals have the form of that API.
     """
 
     summary: str
@@ -107,7 +108,7 @@ class RouteSpec:
 
     def __post_init__(self) -> None:
         if self.action not in {*ROLES_BY_RIGHT, OPEN_TO_ANYBODY, ENROLLED_SERVERS_ONLY}:
-            raise ValueError(f"{self.summary!r}: {self.action!r} is not an action in core.access.RIGHTS")
+            raise ValueError(f"{self.summary!r}: {self.action!r} is not an action in core.access.ROLES_BY_RIGHT")
 
     @property
     def all_problems(self) -> ErrorClasses:

@@ -64,7 +64,7 @@ COMMAND_LOCATIONS = {name: location for group in COMMANDS_BY_HELP_PANEL.values()
 
 
 class _OrderedCommandGroup(TyperGroup):
-    """Lists the commands in the order of COMMANDS. Typer would list those with subcommands last."""
+    """Lists the commands in the order of COMMAND_LOCATIONS. Typer would list those with subcommands last."""
 
     def list_commands(self, ctx: object) -> list[str]:
         return [name for name in COMMAND_LOCATIONS if name in self.commands]

@@ -103,7 +103,7 @@ def _build_openapi_operation(route: Route, kinds: _OpenApiSchemas) -> dict[str, 
 
 
 def _describe_allowed_roles(action: str) -> str:
-    """The roles that may do an act, as text. The values ANYBODY and ENROLLED are returned unchanged."""
+    """The roles that have a right, as text. The values OPEN_TO_ANYBODY and ENROLLED_SERVERS_ONLY are returned unchanged."""
     allowed = ROLES_BY_RIGHT.get(action)
     return action if allowed is None else ", ".join(role for role in Role if role in allowed)
 

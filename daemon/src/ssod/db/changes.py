@@ -3,7 +3,7 @@ never values.
 
 Servers keep copies of most data. If a transaction changes such data, it must call `announce_changes`:
 
-    announce(connection, Change("config", application, name))
+    announce_changes(connection, Change("config", application, name))
 """
 
 from collections.abc import Iterable
@@ -16,9 +16,9 @@ from ssod.db.search_path import PG_SCHEMA_INFO_KEY
 from ssod.schemas.applications import ChangeKind
 
 CHANGE_NOTIFY_CHANNEL = "ssod"
-# All environments in a database share its channels. Version 0.1.0 must still understand CHANNEL, so the schema cannot be in its
-# name or its payload. Instead, a notification on this channel names the schema of the notification that follows it. PostgreSQL
-# delivers the notifications of a transaction together and in order.
+# All environments in a database share its channels. Version 0.1.0 must still understand CHANGE_NOTIFY_CHANNEL, so the schema cannot
+# be in its name or its payload. Instead, a notification on this channel names the schema of the notification that follows it.
+# PostgreSQL delivers the notifications of a transaction together and in order.
 ORIGIN_NOTIFY_CHANNEL = "ssod_origin"
 # If a transaction has more changes than this, for example a bulk import, announce only which kinds of data have changed in each
 # application, because many announcements could fill PostgreSQL's queue.

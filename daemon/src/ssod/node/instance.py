@@ -16,7 +16,7 @@ from ssod.core.ha.lease import DaemonInstance
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 
 BOOT_ID_FILE = Path("/proc/sys/kernel/random/boot_id")
-# The systemd unit does not let ssod read the file BOOT. It sets this environment variable instead, with the same boot id.
+# The systemd unit does not let ssod read the file BOOT_ID_FILE. It sets this environment variable instead, with the same boot id.
 BOOT_ID_VARIABLE = "SSOD_BOOT_ID"
 
 

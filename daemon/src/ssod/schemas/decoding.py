@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 def decode_answer(content: bytes, answer_type: type[T]) -> T:
-    """Ignores unknown members, also in structs that refuse them in a request. Raises an exception in UNREADABLE."""
+    """Ignores unknown members, also in structs that refuse them in a request. Raises an exception in MSGSPEC_DECODE_ERRORS."""
     try:
         return msgspec.json.decode(content, type=answer_type)
     except msgspec.ValidationError:
@@ -23,13 +23,13 @@ def decode_answer(content: bytes, answer_type: type[T]) -> T:
 
 
 def decode_answer_with_defaults(content: bytes | str, answer_type: type[T], **defaults: object) -> T:
-    """Uses `defaults` for members that are missing or null. Raises an exception in UNREADABLE."""
+    """Uses `defaults` for members that are missing or null. Raises an exception in MSGSPEC_DECODE_ERRORS."""
     members = msgspec.json.decode(content, type=dict[str, object])
     return msgspec.convert(defaults | {name: value for name, value in members.items() if value is not None}, answer_type)
 
 
 def _make_lenient_type(hint: Any) -> Any:
-    """The same type without limits, with structs that ignore unknown members, and with any text for EXTENSIBLE words."""
+    """The same type without limits, with structs that ignore unknown members, and with any text for extensible enums."""
     origin, arguments = get_origin(hint), get_args(hint)
     if origin is Annotated:
         return str if EXTENSIBLE_ENUM_MARKER in arguments else _make_lenient_type(arguments[0])

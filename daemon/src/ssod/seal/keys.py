@@ -32,7 +32,7 @@ class SealingKey(Protocol):
         """Encrypt `plaintext`. Raises SealingKeyUnavailable."""
 
     def open(self, sealed: bytes, associated: bytes) -> bytes:
-        """Decrypt what `seal` has returned. Raises DoesNotOpen, SealingKeyUnavailable."""
+        """Decrypt what `seal` has returned. Raises DecryptionFailed, SealingKeyUnavailable."""
 
 
 def seal_with_key(key: SecretBytes, plaintext: bytes, associated: bytes, random: RandomBytesSource) -> bytes:

@@ -43,7 +43,7 @@ class UnitPeer(NamedTuple):
 
 
 def parse_systemd_peer_address(address: bytes | str) -> UnitCredentialRequest:
-    """Parse systemd's address. Raises Malformed for every other address."""
+    """Parse systemd's address. Raises MalformedRequest for every other address."""
     parts = _SYSTEMD_PEER_ADDRESS_PATTERN.fullmatch(address) if isinstance(address, bytes) else None
     if parts is None:
         raise MalformedRequest("this is not how systemd asks for a credential", next_step="use LoadCredential= in a unit")

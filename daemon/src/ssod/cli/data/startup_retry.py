@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 def retry_during_startup(client: SsodClient, request: Callable[[], T]) -> T:
-    """Return the result of `request`. If ssod refuses because it is not ready yet, repeat `request` for up to START_SECONDS."""
+    """Return the result of `request`. If ssod refuses because it is not ready yet, repeat `request` for a limited time."""
     deadline, is_waiting = time.monotonic() + UNIT_BOOT_WAIT_SECONDS, False
     while True:
         try:

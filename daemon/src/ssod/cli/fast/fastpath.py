@@ -103,7 +103,7 @@ def split_socket_option(arguments: Sequence[str]) -> tuple[str, list[str]]:
 
 
 def match_fast_command(arguments: Sequence[str]) -> tuple[str, FastCommand] | None:
-    """The socket and the command, if the command line is exactly one of COMMANDS. Otherwise None."""
+    """The socket and the command, if the command line is exactly one of FAST_COMMANDS. Otherwise None."""
     path, words = split_socket_option(arguments)
     command = FAST_COMMANDS.get(tuple(words))
     return (path, command) if command else None

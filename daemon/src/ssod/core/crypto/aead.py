@@ -54,7 +54,7 @@ class Xaes256Gcm:
         return self._cipher_for_nonce(nonce).encrypt(nonce[12:], plaintext, associated)
 
     def open(self, nonce: bytes, ciphertext: bytes, associated: bytes) -> bytes:
-        """Decrypt. Returns the plaintext, or raises DoesNotOpen."""
+        """Decrypt. Returns the plaintext, or raises DecryptionFailed."""
         if len(nonce) != NONCE_BYTES or len(ciphertext) < TAG_BYTES:
             raise DecryptionFailed
         try:

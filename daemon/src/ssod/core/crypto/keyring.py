@@ -209,8 +209,8 @@ class Keyring:
 
     @classmethod
     def from_document(cls, document: bytes) -> Keyring:
-        """Read the keyring from its document. Raises BadKeyring if the document is malformed, or if a key id does not belong to its
-        secret.
+        """Read the keyring from its document. Raises InvalidKeyring if the document is malformed, or if a key id does not belong to
+        its secret.
         """
         try:
             parsed = msgspec.json.decode(document, type=_KeyringDocument)
