@@ -4,6 +4,8 @@ _text.py.
 Error messages name the line and how to correct it. They never quote the text.
 """
 
+from __future__ import annotations
+
 import codecs
 import re
 
