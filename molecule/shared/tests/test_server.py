@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from support.environment import Environment
 from support.scenario import Scenario
+from support.waiting import wait_for_no_problem
 from testinfra.host import Host
 
 # Run after the faults and the moves, which must leave the servers as they were installed.
@@ -45,10 +46,16 @@ def test_unit_is_hardened(host: Host) -> None:
 
 def test_unit_reports_readiness_and_status_to_systemd(host: Host) -> None:
     """The unit notifies systemd when it is ready, reports its status, and feeds the watchdog."""
-    output = host.check_output("systemctl show ssod -p Type -p WatchdogUSec -p StatusText")
+    output = host.check_output("systemctl show ssod -p Type -p WatchdogUSec")
     assert "Type=notify" in output
     assert "WatchdogUSec=0" not in output
-    assert "StatusText=attached" in output
+
+    def status_problem() -> str:
+        status = host.check_output("systemctl show ssod -p StatusText --value")
+        return "" if status.startswith("attached") else f"it shows {status!r}"
+
+    # ssod sends its status every 10 s, so systemd may still show a fault from an earlier test.
+    wait_for_no_problem(status_problem, "systemd shows that ssod is attached")
 
 
 def test_daemon_runs_as_its_own_user_without_capabilities(host: Host) -> None:
