@@ -1,6 +1,6 @@
 """Lists everything in ssod that programs and people can rely on: routes, commands, the Python client, and the keys of ssod.toml.
 
-PYTHONPATH=tests python tests/released/ssod_surface.py   prints the list. Run it in daemon/.
+PYTHONPATH=tests/support python tests/released/ssod_surface.py   prints the list. Run it in daemon/.
 """
 
 from __future__ import annotations

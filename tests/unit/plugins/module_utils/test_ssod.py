@@ -187,21 +187,21 @@ class PeerRecorder:
         os.chmod(path, 0o666)
         self._listener.listen()
 
-    def accept_peer(self) -> tuple[int, int]:
+    def record_peer(self) -> None:
         connection, _unused = self._listener.accept()
         with connection:
             _pid, uid, gid = struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
-        return uid, gid
+            self.seen.append((uid, gid))  # before the connection closes, because the client returns then
 
 
 @pytest.mark.needs("root")
 def test_root_connects_as_the_given_caller(rig: Rig) -> None:
     """ssod sees the given caller and not root. Afterwards the module is root again, with its own groups."""
     os.chmod(os.path.dirname(rig.socket_path), 0o711)
-    path = os.path.join(os.path.dirname(rig.socket_path), "door.sock")
+    path = os.path.join(os.path.dirname(rig.socket_path), "peer.sock")
     recorder, nobody, groups = PeerRecorder(path), pwd.getpwnam("nobody"), os.getgroups()
     with pytest.raises(_ssod.SsodResponseLost):
-        threading.Thread(target=lambda: recorder.seen.append(recorder.accept_peer())).start()
+        threading.Thread(target=recorder.record_peer).start()
         _ssod.SsodClient(path, "nobody").get("status")
     assert recorder.seen == [(nobody.pw_uid, nobody.pw_gid)]
     assert (os.geteuid(), os.getegid(), os.getgroups()) == (0, os.getgid(), groups)
