@@ -75,7 +75,7 @@ class Database(Postgres):
         while True:
             # If a process ends during the count, start again. Otherwise, that process would be missing in both sums.
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                first, *others = self._everyone()
+                first, *others = self.process_ids()
                 ticks = sum(_times(first)) + sum(sum(_times(pid)[:2]) for pid in others)
                 return ticks / os.sysconf("SC_CLK_TCK")
 

@@ -181,11 +181,16 @@ class Postgres:
         self.stop()
         shutil.rmtree(self.directory)
 
+    def process_ids(self) -> list[int]:
+        """The main process, and then its children."""
+        assert self._process is not None
+        pid = self._process.pid
+        return [pid, *map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split())]
+
     def _signal_children(self, number: int) -> None:
         """Call this only while the main process is frozen, because it starts and removes children all the time."""
-        assert self._process is not None
-        for child in Path(f"/proc/{self._process.pid}/task/{self._process.pid}/children").read_text().split():
-            os.kill(int(child), number)
+        for child in self.process_ids()[1:]:
+            os.kill(child, number)
 
     def freeze(self) -> None:
         """The server neither answers nor refuses connections, like a host that has disappeared."""
