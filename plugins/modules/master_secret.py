@@ -260,8 +260,7 @@ def reencrypt_in_batches(module: SsoModule) -> Fields:
         if after is None or time.monotonic() - started > module.params["seconds"]:
             return fetch_rotation_progress(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - started, 1))
         if rate:
-            # Sleep long enough to keep to the rate, so that others can use the database.
-            time.sleep(max(0.0, started + renewed / rate - time.monotonic()))
+            time.sleep(max(0.0, started + renewed / rate - time.monotonic()))  # keep to the rate, so that others can use the database
 
 
 SECRET_STATE_HANDLERS = {

@@ -82,9 +82,8 @@ def test_it_stays_without_a_fit_standby_and_after_it_has_recovered(fleet: Callab
         server.authority.issue(server.root, server.name)
         server.send(signal.SIGHUP)
         wait_for(lambda server=server: "EXPIRED" not in server.status()["sentence"], "the certificate is renewed")
-        time.sleep(
-            ELIGIBILITY_CHECK_INTERVAL if server is m1 else TAKEOVER_DUE_SECONDS
-        )  # the time in which a wrong takeover would happen
+        seconds = ELIGIBILITY_CHECK_INTERVAL if server is m1 else TAKEOVER_DUE_SECONDS
+        time.sleep(seconds)  # the time in which a wrong takeover would happen
     assert (m2.status()["master"], m2.status()["epoch"]) == ("m1", 1)
 
 

@@ -50,7 +50,7 @@ def test_client_that_has_not_read_for_longest_is_disconnected(fleet: Callable[..
             connection.request("GET", f"{BIG}/config/c")
             answers.append(connection.getresponse())  # this reads only the head
             time.sleep(STALLED_READER_SECONDS / 4)  # so that the clients stall one after the other
-        time.sleep(STALLED_READER_SECONDS)
+        time.sleep(STALLED_READER_SECONDS)  # only a client that has read nothing for this long may be disconnected
         assert len(m1.exchange("GET", f"{BIG}/config/c", files=files)[1]) > 10_000_000
         with pytest.raises((http.client.IncompleteRead, ConnectionError)):
             answers[0].read()

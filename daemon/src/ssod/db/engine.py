@@ -159,7 +159,7 @@ def _enable_wal(connection: Any) -> None:
         except sqlite3.OperationalError as error:
             if error.sqlite_errorcode != sqlite3.SQLITE_BUSY or time.monotonic() - started > SQLITE_BUSY_TIMEOUT:
                 raise
-        time.sleep(SQLITE_RETRY_DELAY)
+        time.sleep(SQLITE_RETRY_DELAY)  # SQLite does not report when the lock is free
 
 
 def _device_and_inode(path: str) -> tuple[int, int] | None:
