@@ -42,6 +42,7 @@ class TlsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     certificate: str = "/etc/ssod/tls/server.pem"
     key: str = "/etc/ssod/tls/server.key"
     ca: str = "/etc/ssod/tls/ca.pem"
+    server_keys: str = "/etc/ssod/tls/server-keys"
 
 
 class MasterConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -122,6 +123,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     events: EventsConfig = EventsConfig()
     page: StatusPageConfig = StatusPageConfig()
     local_api: LocalApiConfig = LocalApiConfig()
+    check_rights: bool = False
 
     @property
     def grants(self) -> RoleGrants:
@@ -172,6 +174,7 @@ def _find_config_errors(config: Config) -> list[str]:
         "tls.certificate": config.tls.certificate,
         "tls.key": config.tls.key,
         "tls.ca": config.tls.ca,
+        "tls.server_keys": config.tls.server_keys,
         "audit.file": config.audit.file,
         "events.webhook_ca": config.events.webhook_ca or "/",
         "events.program": config.events.program or "/",

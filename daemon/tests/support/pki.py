@@ -41,15 +41,16 @@ class Authority:
         path.write_bytes(self.certificate.public_bytes(serialization.Encoding.PEM))
         return path
 
-    def issue(self, directory: Path, name: str, *, days: float = 1.0, named: bool = True) -> tuple[Path, Path]:
+    def issue(self, directory: Path, name: str, *, days: float = 1.0, named: bool = True, ssod: bool = True) -> tuple[Path, Path]:
         """Write the files (certificate, key) for `name`. With negative `days`, the certificate has expired. With `named`, the
-        certificate contains `name` as a DNS name.
+        certificate contains `name` as a DNS name. With `ssod`, it has the mark that only certificates of ssod get.
         """
         key = ec.generate_private_key(ec.SECP256R1())
         now = datetime.now(UTC)
+        mark = [x509.NameAttribute(NameOID.ORGANIZATIONAL_UNIT_NAME, "Holdfast ssod")] if ssod else []
         certificate = (
             x509.CertificateBuilder()
-            .subject_name(_name(name))
+            .subject_name(x509.Name([*mark, *_name(name)]))
             .issuer_name(self.certificate.subject)
             .public_key(key.public_key())
             .serial_number(x509.random_serial_number())

@@ -51,6 +51,7 @@ from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
+from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository
@@ -311,6 +312,7 @@ class Host(Services):
             ha=self.ha,
             database=self.database,
             authorizer=self.authorizer,
+            ssod_certificates=SsodCertificates(self.node, self.executor),
             audit=self.audit,
             feed=self.feed,
             executor=self.executor,

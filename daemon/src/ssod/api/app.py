@@ -17,7 +17,7 @@ from httptools import HttpParserInvalidURLError, parse_url
 
 from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerNotCached, CallerResolver
-from ssod.api.protocol import Peer, SendResponse, TlsPeer
+from ssod.api.protocol import Peer, SendResponse
 from ssod.api.request_body import BodyMemoryBudget, BodyReader, LargeBodyAuthorizer, require_json_content_type
 from ssod.api.response import Response, encode_json, json_response, problem_response, response_headers, serialize_response
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
@@ -38,6 +38,7 @@ from ssod.errors import (
 )
 from ssod.system import audit_barrier, log
 from ssod.system.audit_barrier import AuditBatch
+from ssod.system.tls import TlsPeer
 
 # Marks a part of a route's path that matches any one segment.
 PATH_WILDCARD = "{}"

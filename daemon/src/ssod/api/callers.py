@@ -9,11 +9,12 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
-from ssod.api.protocol import LoopbackPeer, Peer, TlsPeer, UnixPeer
+from ssod.api.protocol import LoopbackPeer, Peer, UnixPeer
 from ssod.common.ports import Clock
 from ssod.core.access import Caller
 from ssod.errors import UnknownCaller
 from ssod.system.nss import get_unix_group_name, get_unix_user, get_user_group_ids
+from ssod.system.tls import TlsPeer
 
 # A change of a user's groups takes effect within this many seconds.
 CALLER_CACHE_SECONDS = 5.0
@@ -76,10 +77,17 @@ UserLookup = Callable[[int, int | None, frozenset[int], Mapping[int, str]], User
 
 
 class CallerResolver:
-    def __init__(self, clock: Clock, refuse_revoked: Callable[[str], None], look_up: UserLookup = look_up_user_groups) -> None:
+    def __init__(
+        self,
+        clock: Clock,
+        refuse_revoked: Callable[[str], None],
+        look_up: UserLookup = look_up_user_groups,
+        borrows_server_name: Callable[[TlsPeer], bool] = lambda _: False,
+    ) -> None:
         """Each request with a certificate calls `refuse_revoked`, with the hash of the certificate's public key."""
         self._clock = clock
         self._refuse_revoked = refuse_revoked
+        self._borrows_server_name = borrows_server_name
         self._look_up_user = look_up
         self._lookup_threads = ThreadPoolExecutor(MAX_USER_LOOKUP_THREADS, "ssod-directory")
         self._refresh_threads = ThreadPoolExecutor(MAX_GROUP_REFRESH_THREADS, "ssod-directory-again")
@@ -101,6 +109,8 @@ class CallerResolver:
                     "the certificate has no DNS name as subject alternative name",
                     next_step="issue one with a DNS name; a common name, IP address, e-mail address or URI does not count",
                 )
+            if self._borrows_server_name(peer):  # it may still use what needs no role: Prometheus reads the metrics
+                return Caller(f"certificate:{peer.name} (not ssod)", frozenset())
             # DNS names ignore case: a grant may have the name as in the certificate, or in lower case.
             return Caller(f"certificate:{peer.name}", frozenset({f"certificate:{peer.name}", f"certificate:{peer.name.lower()}"}))
         if peer.uid is None:

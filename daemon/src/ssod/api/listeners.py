@@ -15,11 +15,11 @@ from typing import Any
 from uvicorn.config import Config
 from uvicorn.server import ServerState
 
-from ssod.api.protocol import HttpConnection, TlsPeer
+from ssod.api.protocol import HttpConnection
 from ssod.api.response_stream import STALLED_READER_SECONDS, response_budget
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT
+from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer
 
 # uvicorn closes an idle connection after 5 s by default. That is too short for probes and clients that poll.
 HTTP_KEEP_ALIVE_SECONDS = 75

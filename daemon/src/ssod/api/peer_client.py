@@ -22,10 +22,10 @@ from ssod.common.ports import (
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
-from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotMaster
+from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
 from ssod.schemas.decoding import decode_answer
 from ssod.schemas.peers import PeerLook
-from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, peer_key_hash
+from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
 PEER_RESPONSE_TIMEOUT = 5.0
@@ -64,11 +64,15 @@ async def _no_certificate_problem() -> None:
     pass
 
 
+async def _accept_any_certificate(_peer: TlsPeer, _name: str) -> None:
+    pass
+
+
 class PeerClient:
     """Sends requests to other servers. Call `replace_connections` after the certificates have changed.
 
     `certificate_problem` returns why other servers would refuse this server's certificate. In TLS 1.3 they close the connection
-    without giving a reason.
+    without giving a reason. `require_ssod` raises NotEnrolled if a program other than ssod has answered.
     """
 
     def __init__(
@@ -76,10 +80,12 @@ class PeerClient:
         context: Callable[[], ssl.SSLContext],
         refuse_revoked: Callable[[str], None] = lambda _: None,
         certificate_problem: Callable[[], Awaitable[str | None]] = _no_certificate_problem,
+        require_ssod: Callable[[TlsPeer, str], Awaitable[None]] = _accept_any_certificate,
     ) -> None:
         self._context = context
         self._refuse_revoked = refuse_revoked
         self._certificate_problem = certificate_problem
+        self._require_ssod = require_ssod
         self._pools = PeerConnectionPools(context())
         self._request_slots = asyncio.Semaphore(MAX_CONCURRENT_PEER_REQUESTS)
 
@@ -129,9 +135,11 @@ class PeerClient:
                 raise CertificateRenewed from None
             reason = await self._certificate_problem() or _describe_error(error)
             raise PeerFailed(f"{server.name} ({server.address}) cannot be reached: {reason}") from None
+        peer = identify_tls_peer(response.extensions["network_stream"].get_extra_info("ssl_object"))
         try:
-            self._refuse_revoked(peer_key_hash(response.extensions["network_stream"].get_extra_info("ssl_object")))
-        except CertificateRevoked as error:  # its answer must not be trusted
+            self._refuse_revoked(peer.key)
+            await self._require_ssod(peer, server.name)
+        except (CertificateRevoked, NotEnrolled) as error:  # its answer must not be trusted
             raise PeerFailed(f"{server.name} ({server.address}) is not trusted: {error.detail}") from None
         if response.status in (200, 304):
             return response

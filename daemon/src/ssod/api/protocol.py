@@ -8,7 +8,6 @@ See docs/internals/adr/0002-http-stack.md. `scope["peer"]` is a UnixPeer or a Tl
 import asyncio
 import re
 import socket
-import ssl
 import struct
 from collections.abc import Callable
 from functools import partial
@@ -17,11 +16,10 @@ from typing import Any, Final, NamedTuple
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
-from ssod.core.crypto.x509 import is_client_only_certificate, public_key_hash
 from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS, format_byte_size
 from ssod.errors import MalformedRequest, RequestHeadTooLarge, RequestStalled, SsodError
 from ssod.system.peer_process import get_peer_groups, get_process_start_time
-from ssod.system.tls import peer_certificate
+from ssod.system.tls import TlsPeer, identify_tls_peer
 
 # A request takes the fast path only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
 # only briefly.
@@ -61,17 +59,6 @@ class UnixPeer(NamedTuple):
     started_at: float = 0.0
 
 
-class TlsPeer(NamedTuple):
-    """A verified certificate: its first DNS name or None, the hash of its public key, all its DNS names, and whether it is only for
-    clients.
-    """
-
-    name: str | None
-    key: str
-    names: tuple[str, ...]
-    is_client_only: bool
-
-
 class LoopbackPeer(NamedTuple):
     """The user who connected over TCP from this host, as identified by the kernel. None if that is unknown."""
 
@@ -91,13 +78,6 @@ class FastPathRequestState:
     disconnected = False
     keep_alive = True
     message_event = asyncio.Event()  # nobody waits for it
-
-
-def _identify_tls_peer(tls: ssl.SSLObject) -> TlsPeer:
-    verified: dict[str, Any] = tls.getpeercert() or {}
-    names = tuple(value for kind, value in verified.get("subjectAltName", ()) if kind == "DNS")
-    certificate = peer_certificate(tls)
-    return TlsPeer(names[0] if names else None, public_key_hash(certificate), names, is_client_only_certificate(certificate))
 
 
 class HttpConnection(HttpToolsProtocol):
@@ -129,7 +109,7 @@ class HttpConnection(HttpToolsProtocol):
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
         tls = transport.get_extra_info("ssl_object")
         if tls is not None:
-            return _identify_tls_peer(tls)
+            return identify_tls_peer(tls)
         unix = transport.get_extra_info("socket")
         pid, uid, gid = _SO_PEERCRED_STRUCT.unpack(unix.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _SO_PEERCRED_STRUCT.size))
         return UnixPeer(uid, gid, get_peer_groups(unix), get_process_start_time(pid) or 0.0)

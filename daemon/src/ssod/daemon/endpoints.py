@@ -27,7 +27,11 @@ class ServerEndpoints:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
         shared = AppContext(
-            callers=CallerResolver(context.node.clock, context.authorizer.reject_revoked_certificate),
+            callers=CallerResolver(
+                context.node.clock,
+                context.authorizer.reject_revoked_certificate,
+                borrows_server_name=context.ssod_certificates.borrows_server_name,
+            ),
             tracking_prefix=os.urandom(4).hex(),
             denials=DenialLog(audit, context.node.clock),
             observe=services.metrics.count_if_refused,

@@ -23,6 +23,7 @@ from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
+from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.worker_client import ReEncryptionWorkerClient
 from ssod.seal.provider import load_sealing_keys
@@ -38,8 +39,13 @@ class LocalServer:
         state = ServerHaState(config.server.name, config.master.refresh_interval, since=clock.now())
         node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
+        ssod_certificates = SsodCertificates(node, disk)
+        ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys, is_checked=config.check_rights)
         self.peers = PeerClient(
-            lambda: certificate.loaded.client, authorizer.reject_revoked_certificate, certificate.problem_as_tls_client
+            lambda: certificate.loaded.client,
+            authorizer.reject_revoked_certificate,
+            certificate.problem_as_tls_client,
+            ssod_certificates.require,
         )
         ports = HaDependencies(database, resources.sync_executor, self.peers, audit, certificate.record_in_database, log.warning)
         ledger = Path(config.server.state_directory) / "ledger.json"
@@ -49,6 +55,7 @@ class LocalServer:
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
             database=database,
             authorizer=authorizer,
+            ssod_certificates=ssod_certificates,
             audit=audit,
             feed=ChangeFeed(lambda: os.urandom(8).hex()),
             executor=resources.database_executor,
@@ -58,7 +65,7 @@ class LocalServer:
             warn=log.warning,
         )
         worker = ReEncryptionWorkerClient(config.database.url, config.database.password_file)
-        host_checks = [certificate.problem_as_tls_server]
+        host_checks = [certificate.problem_as_tls_server, lambda: ssod_certificates.own_problem(certificate.identity)]
         self.services = Services(self.context, worker, host_checks, certificate.expires_timestamp)
 
 

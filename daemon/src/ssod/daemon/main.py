@@ -179,6 +179,7 @@ class Daemon:
             log.warning("these parts of the configuration need a restart", parts=need_restart)
         _log_config_warnings(config)
         self._server.certificate.replace(config.tls, material)
+        self._context.ssod_certificates.configure(config.tls.server_keys, material.server_keys, is_checked=config.check_rights)
         self._apply_revocations()
         self._context.authorizer.set_configured_grants(config.grants)
         self._dispatcher.invalidate_access()

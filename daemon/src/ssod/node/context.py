@@ -10,6 +10,7 @@ from ssod.common.ports import AuditLogStatus
 from ssod.core.crypto.keyring import RandomBytesSource
 from ssod.db.database import Database
 from ssod.node.ha.services import HaServices
+from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 
 
@@ -21,6 +22,7 @@ class ServiceContext:
     ha: HaServices
     database: Database
     authorizer: Authorizer
+    ssod_certificates: SsodCertificates
     audit: AuditLogStatus
     feed: ChangeFeed
     executor: BlockingExecutor

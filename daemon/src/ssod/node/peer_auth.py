@@ -1,12 +1,16 @@
 """Identifies an enrolled server by its certificate."""
 
 from ssod.api.app import Request
-from ssod.api.protocol import TlsPeer
 from ssod.errors import NotEnrolled
-from ssod.node.context import ServiceBase
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.system.tls import TlsPeer
 
 
 class PeerAuthenticator(ServiceBase):
+    def __init__(self, context: ServiceContext) -> None:
+        super().__init__(context)
+        self._ssod_certificates = context.ssod_certificates
+
     async def authenticate(self, request: Request) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers."""
         peer = request.peer
@@ -18,6 +22,7 @@ class PeerAuthenticator(ServiceBase):
             )
         await self._authorizer.ensure_loaded()
         self._authorizer.reject_revoked_certificate(peer.key)
+        await self._ssod_certificates.require(peer, peer.name)
         name = self._find_enrolled_name(peer)
         if name is None:
             await self._node_sync.sync()

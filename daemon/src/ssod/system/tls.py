@@ -6,7 +6,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from functools import lru_cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
@@ -18,9 +18,10 @@ from ssod.core.crypto.cert_chain import (
     certificate_dates_problem,
     certificate_name_problem,
 )
-from ssod.core.crypto.x509 import certificate_serial_hex, public_key_hash
+from ssod.core.crypto.x509 import certificate_serial_hex, has_ssod_mark, is_client_only_certificate, public_key_hash
+from ssod.core.server_keys import ServerKeys
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls_files import load_tls_files_into_context, read_certificates
+from ssod.system.tls_files import load_tls_files_into_context, read_certificates, read_server_keys
 
 # The time limit for a handshake, on both sides (seconds). After a restart of the master, all servers connect at once. If they gave
 # up early, they would reconnect, and the master would repeat the same work for nothing.
@@ -63,6 +64,7 @@ class TlsIdentity(NamedTuple):
     issuer: str | None
     authorities: tuple[str, ...]
     expiry: CertificateExpiry
+    has_ssod_mark: bool
 
 
 def read_tls_identity(files: TlsConfig) -> TlsIdentity:
@@ -76,6 +78,7 @@ def read_tls_identity(files: TlsConfig) -> TlsIdentity:
         _certificate_fingerprint(chain.anchor) if chain is not None else None,
         tuple(map(_certificate_fingerprint, authorities)),
         chain.earliest_expiry if chain is not None else CertificateExpiry(own.not_valid_after_utc),
+        has_ssod_mark(own),
     )
 
 
@@ -85,22 +88,44 @@ class TlsMaterial(NamedTuple):
     server: ssl.SSLContext
     client: ssl.SSLContext
     identity: TlsIdentity
+    server_keys: ServerKeys | None
 
 
 def read_tls_material(files: TlsConfig) -> TlsMaterial:
     """Blocks. Raises ConfigurationRefused."""
-    return TlsMaterial(create_server_tls_context(files), create_client_tls_context(files), read_tls_identity(files))
+    return TlsMaterial(
+        create_server_tls_context(files),
+        create_client_tls_context(files),
+        read_tls_identity(files),
+        read_server_keys(files.server_keys),
+    )
 
 
-def peer_certificate(tls: ssl.SSLObject) -> x509.Certificate:
+class TlsPeer(NamedTuple):
+    """A verified certificate: its first DNS name or None, the hash of its public key, all its DNS names, whether it is only for
+    clients, and whether its subject says that it is for ssod.
+    """
+
+    name: str | None
+    key: str
+    names: tuple[str, ...]
+    is_client_only: bool
+    has_ssod_mark: bool
+
+
+def identify_tls_peer(tls: ssl.SSLObject) -> TlsPeer:
+    verified: dict[str, Any] = tls.getpeercert() or {}
+    names = tuple(value for kind, value in verified.get("subjectAltName", ()) if kind == "DNS")
     der = tls.getpeercert(binary_form=True)
     assert der is not None  # noqa: S101  because of CERT_REQUIRED, there is no handshake without a certificate
-    return x509.load_der_x509_certificate(der)
-
-
-def peer_key_hash(tls: ssl.SSLObject) -> str:
-    """The SHA-256 of the public key in the peer's verified certificate, in hex. Revocations use it."""
-    return public_key_hash(peer_certificate(tls))
+    certificate = x509.load_der_x509_certificate(der)
+    return TlsPeer(
+        names[0] if names else None,
+        public_key_hash(certificate),
+        names,
+        is_client_only_certificate(certificate),
+        has_ssod_mark(certificate),
+    )
 
 
 def _certificate_fingerprint(certificate: x509.Certificate) -> str:

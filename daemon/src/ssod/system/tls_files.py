@@ -9,6 +9,7 @@ from typing import NamedTuple
 from cryptography import x509
 
 from ssod.config import TlsConfig
+from ssod.core.server_keys import ServerKeys, parse_server_keys
 from ssod.core.text import VAULT_HEADER, detect_encoding
 from ssod.errors import ConfigurationRefused
 
@@ -35,6 +36,18 @@ def _read_pem_certificates(path: str) -> list[x509.Certificate]:
         return x509.load_pem_x509_certificates(Path(path).read_bytes())
     except (OSError, ValueError) as error:
         raise pem_file_error(path, "CERTIFICATE", error) from None
+
+
+def read_server_keys(path: str) -> ServerKeys | None:
+    """None if there is no such file. Raises ConfigurationRefused."""
+    try:
+        return parse_server_keys(Path(path).read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        return None
+    except OSError as error:
+        raise _tls_config_error(f"{path}: {error.strerror}") from None
+    except ValueError as error:
+        raise _tls_config_error(f"{path}: {error}; run renew_certificates.yml") from None
 
 
 def load_tls_files_into_context(context: ssl.SSLContext, files: TlsConfig) -> None:
