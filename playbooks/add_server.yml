@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.add_server -i INVENTORY -e sso_new_server=HOST
 # Makes HOST a server of the environment. The inventory must list it in sso_servers or sso_standbys. The other servers keep running
-# unchanged. Only PostgreSQL's list of allowed servers changes.
+# unchanged. Only PostgreSQL's list of allowed servers changes, and with your own CA, each server's list of keys.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:

@@ -35,6 +35,7 @@ class ActionModule(ControlNodeAction):
         "request": {"type": "str"},
         "host": {"type": "str"},
         "names": {"type": "list", "elements": "str"},
+        "for_ssod": {"type": "bool", "default": False},
         "renew_days": {"type": "int"},
         "found": {"type": "str", "default": ""},
         "found_in": {"type": "path"},
@@ -85,7 +86,7 @@ class ActionModule(ControlNodeAction):
         """
         now, request, directory = _utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
-        spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"])
+        spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"], for_ssod=options["for_ssod"])
         host_files = ownership.parse_host_files(options["found"])
         before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
         if not request and not ca.is_host_public_key(before["server.key"].content):

@@ -57,6 +57,11 @@ options:
     description: Names and addresses for the certificate, with or without C(DNS:) and C(IP:). The first one is the host's own name.
     type: list
     elements: str
+  for_ssod:
+    description: Whether the certificate is for C(ssod). Only such a certificate counts as that of an SSO server.
+    type: bool
+    default: false
+    version_added: 0.2.0
   renew_days:
     description: A certificate with less than this many days left is replaced.
     type: int

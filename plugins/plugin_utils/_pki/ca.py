@@ -41,6 +41,8 @@ except ImportError:  # ControlNodeAction reports the missing package
 CERTIFICATE_BACKDATING = datetime.timedelta(days=1)
 MAX_COMMON_NAME_BYTES = 64  # bytes, by RFC 5280
 MIN_RSA_KEY_BITS = 2048  # bits; OpenSSL on Debian refuses shorter ones
+# The organizational unit by which ssod recognizes other servers (SSOD_MARK in its core/crypto/x509.py).
+SSOD_MARK = "Holdfast ssod"
 
 
 def _x509_name_constructors() -> dict[str, t.Callable[[str], x509.GeneralName]]:
@@ -106,11 +108,14 @@ class CertificateSpec:
     names: t.Sequence[x509.GeneralName]
     days: int
     usages: t.Sequence[x509.ObjectIdentifier] = dataclasses.field(default_factory=_host_key_usages)
+    for_ssod: bool = False
 
     @property
     def subject(self) -> x509.Name:
         """The subject with the common name. Empty if the name is too long for that."""
-        return _x509_subject(self.name) if len(self.name) <= MAX_COMMON_NAME_BYTES else x509.Name([])
+        # The common name is last, because the role database finds the connections of a removed server by the end of the subject.
+        mark = [x509.NameAttribute(x509.NameOID.ORGANIZATIONAL_UNIT_NAME, SSOD_MARK)] if self.for_ssod else []
+        return x509.Name([*mark, *_x509_subject(self.name)] if len(self.name) <= MAX_COMMON_NAME_BYTES else [])
 
 
 @dataclasses.dataclass(frozen=True)
@@ -235,6 +240,11 @@ def issue_certificate(authority: CertificateAuthority, request: bytes, spec: Cer
     return authority.sign(builder.add_extension(authority.identifier, critical=False))
 
 
+def has_ssod_mark(certificate: x509.Certificate) -> bool:
+    """Whether the certificate says that it is for ssod."""
+    return any(each.value == SSOD_MARK for each in certificate.subject.get_attributes_for_oid(x509.NameOID.ORGANIZATIONAL_UNIT_NAME))
+
+
 def is_host_public_key(pem: bytes) -> bool:
     """Whether this is a public key of the kind that the role pki makes on hosts."""
     try:
@@ -268,6 +278,8 @@ def certificate_needs_renewal(
     valid for longer. `request` is a signing request or the host's public key.
     """
     if current is None or not is_issued_by(current, authority) or common_name(current.subject) != common_name(spec.subject):
+        return True
+    if has_ssod_mark(current) != spec.for_ssod:
         return True
     alternatives, usages = find_x509_extension(current, x509.SubjectAlternativeName), find_x509_extension(current, x509.ExtendedKeyUsage)
     if public_key_der(current.public_key()) != public_key_der(_requested_public_key(request)) or list(alternatives or []) != list(spec.names):

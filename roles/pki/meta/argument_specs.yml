@@ -75,6 +75,14 @@ argument_specs:
       sso_certificate_key_file:
         description: File with the private key of your certificate.
         type: path
+      sso_service_certificate_file:
+        description:
+          - File with your certificate for PostgreSQL, Prometheus or the event listener. A host that also runs C(ssod) needs it, because
+            these services must not have the key of C(ssod). On other hosts, the default is O(sso_certificate_file).
+        type: path
+      sso_service_certificate_key_file:
+        description: File with the private key of O(sso_service_certificate_file).
+        type: path
       sso_certificate_ca_file:
         description: File with the CA that signed the certificates of all hosts of the environment.
         type: path

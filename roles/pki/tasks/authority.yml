@@ -3,7 +3,11 @@
   ansible.builtin.command:
     argv: [sh, -c, "{{ _sso_look }}"]
   vars:
-    _sso_looked_at: ["{{ sso_certificate_directory }}/server.pem", "{{ sso_certificate_directory }}/ca.pem", "{{ _sso_certificate_key }}"]
+    _sso_looked_at:
+      - "{{ sso_certificate_directory }}/server.pem"
+      - "{{ sso_certificate_directory }}/ca.pem"
+      - "{{ sso_certificate_directory }}/server-keys"  # the role server needs to know whether it exists
+      - "{{ _sso_certificate_key }}"
   register: __sso_found
   check_mode: false
   changed_when: false

@@ -8,6 +8,7 @@
     request: "{{ _sso_signing_request }}"
     host: "{{ inventory_hostname }}"
     names: "{{ _sso_certificate_sans }}"
+    for_ssod: "{{ _sso_certificate_is_servers }}"
     days: "{{ sso_certificate_days }}"
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"

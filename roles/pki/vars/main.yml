@@ -34,11 +34,15 @@ _sso_crl: "{{ _sso_pki_dir }}/ca.crl"
 _sso_crl_content: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
+_sso_has_service_files: "{{ sso_service_certificate_file | default('', true) != '' and sso_service_certificate_key_file | default('', true) != '' }}"
+_sso_certificate_pair: >-
+  {{ [sso_service_certificate_file, sso_service_certificate_key_file] if _sso_has_service_files and not _sso_certificate_is_servers
+     else [sso_certificate_file | default('', true), sso_certificate_key_file | default('', true)] }}
 # Your own certificate, its key and its CA. On the control node, a relative path is relative to the directory in which the playbook was
 # started. If there is no such file, Ansible looks for it beside the playbook and in the role.
 _sso_certificate_sources: >-
   {%- set found = [] -%}
-  {%- for path in [sso_certificate_file, sso_certificate_key_file, sso_certificate_ca_file] -%}
+  {%- for path in _sso_certificate_pair + [sso_certificate_ca_file] -%}
   {%- set full = path | holdfast.sso.full_path -%}
   {%- set _ = found.append(full if not sso_certificate_files_remote | bool and full is file else path) -%}
   {%- endfor -%}

@@ -6,6 +6,10 @@
     # A task below compares the certificate that ssod shows with variables of the role pki.
     public: true
 
+- name: Tell every server which keys ssod uses
+  ansible.builtin.include_tasks: keys.yml
+  when: _sso_lists_server_keys
+
 - name: Check whether ssod uses the present files
   ansible.builtin.shell: "[ \"$({{ _sso_fingerprint_at_reload }})\" = \"$(cat {{ _sso_stamp_of_reload }})\" ] || echo certificates"
   register: __sso_running

@@ -20,6 +20,10 @@
       ansible.builtin.include_role:
         name: holdfast.sso.pki
 
+    - name: Tell every server which keys ssod uses
+      ansible.builtin.include_tasks: keys.yml
+      when: _sso_lists_server_keys
+
     - name: Configure ssod
       ansible.builtin.import_tasks: configure.yml
 

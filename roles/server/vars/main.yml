@@ -62,6 +62,19 @@ _sso_migrate: >-
       _sso_config if _sso_is_current or ansible_check_mode else _sso_config ~ '.next'] }}
 _sso_logrotate: /etc/logrotate.d/ssod
 
+_sso_server_keys_file: "{{ _sso_etc }}/tls/server-keys"
+_sso_has_own_certificates: "{{ sso_certificate_source | default('environment_ca') == 'files' }}"
+# The environment's CA marks the certificates of ssod. Without that CA or its key, the servers need a list of keys instead.
+_sso_lists_server_keys: >-
+  {{ _sso_has_own_certificates or sso_ca_key_is_lost | default(false) | bool or _sso_server_keys_file in (__sso_found | default({})).stdout | default('') }}
+# A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
+_sso_server_keys: >-
+  {{ dict(__sso_server_files.results | map(attribute='item') | zip(__sso_server_files.results | map(attribute='stdout', default='')))
+     | holdfast.sso.server_keys_plan(
+       services=dict(__sso_service_files.results | map(attribute='item') | zip(__sso_service_files.results | map(attribute='stdout', default=''))),
+       needs_list=_sso_has_own_certificates
+                  or true in ansible_play_hosts | map('extract', hostvars) | map(attribute='__sso_signed.changed', default=false)) }}
+
 # The checksums of the files that ssod reads when it starts, and when it is reloaded. The unit writes them as root directly into /run, so that
 # ssod can neither change them nor replace them with a link. Missing files are left out.
 _sso_stamp_of_start: /run/ssod.started

@@ -36,11 +36,11 @@ def signing_request(private: bytes | None = None) -> str:
     return signed.public_bytes(serialization.Encoding.PEM).decode()
 
 
-def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes: str | None) -> dict[str, t.Any]:
+def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes: str | bool | None) -> dict[str, t.Any]:
     action = ActionModule.__new__(ActionModule)
     action._task = types.SimpleNamespace(check_mode=check)
     options = {"request": signing_request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": host_files}
-    options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n"} | changes
+    options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n", "for_ssod": False} | changes
     return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 
 
@@ -80,6 +80,18 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
     kind = other.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     assert not is_complete(private=kind, certificate=issue(tmp_path, "", request=signing_request(kind))["certificate"])
     assert issue(tmp_path, "", request=None) == {"complete": False}
+
+
+def test_only_ssod_gets_the_mark_and_an_older_certificate_is_replaced(tmp_path: pathlib.Path) -> None:
+    authority, request = ca.generate_private_key_pem(), signing_request()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(authority)
+    host_files, seen = "", []
+    for for_ssod in (False, True, True, False):
+        issued = issue(tmp_path, host_files, request=request, for_ssod=for_ssod)
+        host_files = f"== 644 root root /etc/ssod/tls/server.pem\n{issued['certificate']}"
+        seen.append((issued["changed"], [each.value for each in x509.load_pem_x509_certificate(issued["certificate"].encode()).subject]))
+    assert seen == [(True, ["s1"]), (True, ["Holdfast ssod", "s1"]), (False, ["Holdfast ssod", "s1"]), (True, ["s1"])]
 
 
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
