@@ -11,8 +11,8 @@ from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError, SsodUnreachable, UnexpectedResponse
 from ssod.cli.common.output import abbreviate_list, echo
 from ssod.cli.common.session import get_session
-from ssod.cli.common.tables import has_no_takeover_candidate, is_server_silent, stale_reports_warning
 from ssod.cli.fast.nagios import sanitize_nagios_output
+from ssod.cli.server.status_tables import has_no_takeover_candidate, is_server_silent, stale_reports_warning
 from ssod.schemas.status import Environment, Status, ThisServer
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.

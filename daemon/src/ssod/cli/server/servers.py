@@ -11,8 +11,9 @@ from ssod.cli.common.output import echo, print_indented_json, print_json_or_tabl
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
-from ssod.cli.common.tables import revocations_table, servers_table
+from ssod.cli.common.tables import revocations_table
 from ssod.cli.server.certificates import read_certificate_to_revoke
+from ssod.cli.server.status_tables import servers_table
 from ssod.schemas.base import Nothing
 from ssod.schemas.servers import Revocations, Server, ServerRemoved, Servers
 from ssod.schemas.status import Status

@@ -10,7 +10,7 @@ from ssod.cli.common.exit_codes import ExitCode
 from ssod.cli.common.options import AsJson
 from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
-from ssod.cli.common.tables import servers_table, stale_reports_warning, status_table
+from ssod.cli.server.status_tables import servers_table, stale_reports_warning, status_table
 from ssod.schemas.status import SelfTest, Status
 
 

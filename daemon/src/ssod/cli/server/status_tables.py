@@ -1,0 +1,165 @@
+"""Converts the status of a server, and its list of all servers, to tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING
+
+from ssod.cli.common.client import GET_TIMEOUT_SECONDS
+from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
+from ssod.core.ha import staleness
+from ssod.schemas.servers import Server
+from ssod.schemas.status import Environment, Sealing, Status, ThisServer
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+
+def status_table(status: Status) -> Table:
+    server = status.server
+    environment = status.environment
+    database = status.database
+    eligibility = "may become master" if server.may_become_master else "may not become master"
+    reachability = "reachable" if database.reachable else "NOT reachable"
+    rows: list[tuple[str, str | None]] = [
+        ("this server", f"{server.name}, ssod {server.version}, {server.mastership}, {eligibility}"),
+        ("state", server.state + (f" since {server.since}" if server.since else "")),
+        ("encrypts / decrypts", f"{format_yes_no(server.can_encrypt)} / {format_yes_no(server.can_decrypt)}"),
+        ("key id", server.key_id),
+        ("mastership", _format_mastership_manager(server)),
+        ("sealed copy", format_key_id(server.sealed_key_id, server.key_id)),
+        *_sealing_status_rows(server.sealing),
+        ("certificate until", _format_certificate_expiry(server)),
+        ("database", ", ".join(part for part in (database.kind, reachability, database.detail) if part)),
+    ]
+    rows += [("NOT FIT as master", reason) for reason in server.unfit]
+    if status.rollback is not None:
+        rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
+        rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
+    rows += _environment_status_rows(environment) + _takeover_status_rows(status)
+    rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
+    return key_value_table(rows)
+
+
+def has_no_takeover_candidate(status: Status) -> bool:
+    """Whether there are standbys, but none would take over by itself. Only the master knows this."""
+    return bool(status.standbys) and all(each.after is None for each in status.standbys or [])
+
+
+def _takeover_status_rows(status: Status) -> list[tuple[str, str | None]]:
+    takeovers = status.takeovers
+    if takeovers is None:
+        return []
+    last = takeovers.last
+    rows: list[tuple[str, str | None]] = [("NO TAKEOVER", reason) for reason in takeovers.prevented]
+    if not rows and has_no_takeover_candidate(status):
+        rows = [("NO TAKEOVER", "no standby is ready to take over")]
+    if not rows:
+        rows = [("takeover", f"by a standby, {takeovers.after:g} s after the master was last heard of")]
+    if last is not None:
+        duration = f", which took {last.seconds:.1f} s" if last.seconds is not None else ""
+        rows.append(("last takeover", f"{last.at}, by {last.server} from {last.earlier}{duration}: {last.reason}"))
+    return rows
+
+
+def _sealing_status_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
+    if sealing.key is None:
+        return []
+    under = sealing.sealed_under
+    rows: list[tuple[str, str | None]] = [
+        ("sealed with", sealing.key + (f", but the copy is still sealed with {under}" if under not in {None, sealing.key} else ""))
+    ]
+    if sealing.cache is not None:
+        cache = sealing.cache
+        used = f"; IN USE without the master until {cache.used_until}" if cache.used_until else ""
+        confirmed = f"confirmed by the master at {cache.vouched_at}" if cache.vouched_at else "not confirmed yet"
+        rows.append(("sealed cache", f"{confirmed}, usable for {cache.max_age_seconds:.0f} s{used}"))
+    reasons = [sealing.problem, sealing.cache.refusal if sealing.cache is not None else None]
+    return rows + [("SEALING", reason) for reason in reasons if reason is not None]
+
+
+def _format_certificate_expiry(server: ThisServer) -> str:
+    validity = f"{server.certificate.days_left} days left" if server.certificate.days_left >= 0 else "EXPIRED"
+    authority = server.certificate.expiring_authority
+    authority_note = f" (the CA {authority})" if authority else ""
+    return f"{server.certificate_expires_at}, {validity}{authority_note}{', REVOKED' if server.certificate.revoked else ''}"
+
+
+def _format_mastership_manager(server: ThisServer) -> str:
+    if server.promotion == "automatic":
+        return "automatic: a standby takes over from a lost master"
+    if server.managed_by != "cluster" or not server.may_become_master:
+        return f"managed by the {server.managed_by}"
+    return f"managed by the cluster, which has {'given' if server.mandate else 'not given'} it to this server"
+
+
+def _environment_status_rows(environment: Environment | None) -> list[tuple[str, str | None]]:
+    if environment is None:
+        return [("environment", "not known while the database cannot be reached")]
+    disabled = [("SSO", f"DISABLED everywhere since {environment.disabled_at}")] if environment.disabled_at else []
+    return [
+        ("environment", environment.id),
+        *disabled,
+        ("master", f"{environment.master or 'none'}, epoch {environment.epoch}{_format_since(environment.epoch_since)}"),
+        ("current key id", environment.current_key_id),
+        (
+            "backup",
+            f"verified {environment.backup_verified_at} at {environment.backup_place or 'an unnamed place'}"
+            if environment.backup_verified_at
+            else "NONE VERIFIED",
+        ),
+    ]
+
+
+def _format_since(timestamp: str | None) -> str:
+    return f", since {timestamp}" if timestamp else ""
+
+
+def servers_table(servers: Iterable[Server], environment: Environment | None) -> Table:
+    master, current_key_id = (environment.master, environment.current_key_id) if environment else (None, None)
+    return build_table(
+        ["server", "address", "role", "attached", "keyring", "sealed copy", "epoch", "version", "last heard of"],
+        [
+            [
+                server.name,
+                server.address,
+                _format_server_role(server, master),
+                _format_attached_state(server),
+                format_key_id(server.key_id, current_key_id),
+                format_key_id(server.sealed_key_id, current_key_id),
+                format_number(server.epoch),
+                server.version,
+                server.last_seen,
+            ]
+            for server in servers
+        ],
+    )
+
+
+def is_server_silent(server: Server, now: datetime) -> bool:
+    """Whether the last report of a server is too old to count. `now` is for an older ssod, which does not say this itself."""
+    if server.standing is not None:
+        return server.standing == "silent"
+    return staleness.is_report_stale(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
+
+
+def _format_attached_state(server: Server) -> str | None:
+    """Whether a server is attached. If its last report cannot be trusted, one word that says why."""
+    if (server.attached or server.standing) and is_server_silent(server, datetime.now(UTC)):
+        return "SILENT"
+    return server.standing.upper() if server.standing in {"behind", "lost"} else format_yes_no(server.attached)
+
+
+def stale_reports_warning(status: Status, now: datetime) -> str | None:
+    """A warning if ssod could not read the reports of the servers for this status."""
+    read_at = status.servers_read_at
+    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= GET_TIMEOUT_SECONDS:
+        return None
+    return f"the reports of the servers are from {read_at}, because their table in the SSO database is locked"
+
+
+def _format_server_role(server: Server, master: str | None) -> str:
+    if server.name == master:
+        return "master"
+    return "standby" if server.may_become_master else "server"
