@@ -72,7 +72,8 @@ from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SEALED_CACHE_MAGIC, SEALED_COPY_MAGIC_V1, SealedCopy, UnsealError
 from ssod.secret.age_process import AgeRequest, _decrypt_age_file
 from ssod.system.clock import SystemClock
-from ssod.unit_credentials.unit_peer import parse_systemd_peer_address, unit_from_cgroup
+from ssod.system.peer_process import unit_from_cgroup
+from ssod.unit_credentials.unit_peer import parse_systemd_peer_address
 
 EXAMPLES = int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200"))
 
@@ -181,7 +182,7 @@ APP = create_app([ROUTE], None)
 
 
 def make_request(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:
-    return Request(CALL, UnixPeer(0, 0), (), query, headers, b"", CallerResolver(SystemClock(), lambda _: None))
+    return Request(CALL, UnixPeer(0), (), query, headers, b"", CallerResolver(SystemClock(), lambda _: None))
 
 
 def read_query(content: bytes) -> None:

@@ -28,7 +28,7 @@ class AliceResolver:
 
 class AliceProtocol(HttpConnection):
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
-        return UnixPeer(1, 1)
+        return UnixPeer(1)
 
 
 class Client(asyncio.Transport):

@@ -178,7 +178,7 @@ class Client(asyncio.Transport):
 
 class AliceProtocol(HttpConnection):
     def identify_peer(self, _transport: asyncio.Transport) -> UnixPeer:
-        return UnixPeer(1, 1)
+        return UnixPeer(1)
 
 
 CALLERS = SimpleNamespace(resolve_cached=lambda _: ALICE)

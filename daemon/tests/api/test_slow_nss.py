@@ -7,42 +7,35 @@ import os
 import subprocess
 import sys
 import threading
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
+from preload import build_library
 from simulation import FakeClock
 from waiting import LIMIT
 
-from ssod.api.callers import (
-    CALLER_CACHE_SECONDS,
-    GROUP_REFRESH_TIMEOUT,
-    CallerNotCached,
-    CallerResolver,
-    UserGroups,
-    look_up_user_groups,
-)
+from ssod.api.callers import CallerNotCached, CallerResolver, UserGroups, look_up_user_groups
+from ssod.api.lookup_cache import CALLER_CACHE_SECONDS, GROUP_REFRESH_TIMEOUT
 from ssod.api.protocol import UnixPeer
 from ssod.errors import UnknownCaller
+from ssod.system.nss import UnixUser
 from ssod.system.peer_process import get_process_start_time
 
-ALICE, BOB = UnixPeer(1, 1), UnixPeer(2, 2)
+ALICE, BOB = UnixPeer(1), UnixPeer(2)
 
 
 class FakeNameService:
-    """The name service with its data about all users. It can hang or fail."""
+    """The name service with its data about all users. It can hang."""
 
     def __init__(self) -> None:
         self.groups = {1: "staff"}
         self.answers = threading.Event()
         self.answers.set()
-        self.down = False
 
-    def __call__(self, uid: int, _gid: int | None, held: frozenset[int], _before: Mapping[int, str]) -> UserGroups | None:
+    def __call__(self, uid: int, _previous: UserGroups | None) -> UserGroups:
         assert self.answers.wait(LIMIT)
-        if self.down:
-            raise ConnectionRefusedError
-        return UserGroups(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
+        return UserGroups(UnixUser(f"user{uid}", uid), dict(self.groups))
 
 
 Scenario = Callable[[CallerResolver, FakeNameService, FakeClock], Awaitable[None]]
@@ -71,27 +64,15 @@ def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
         directory.answers.clear()
         clock.seconds += CALLER_CACHE_SECONDS
         assert await callers.resolve(ALICE) == known
-        clock.seconds += GROUP_REFRESH_TIMEOUT
         assert callers.resolve_cached(ALICE) == known
+        clock.seconds += GROUP_REFRESH_TIMEOUT
+        async with asyncio.timeout(GROUP_REFRESH_TIMEOUT / 2):
+            assert await callers.resolve(ALICE) == known
         new = asyncio.create_task(callers.resolve(BOB))
         done, _ = await asyncio.wait({new}, timeout=GROUP_REFRESH_TIMEOUT / 10)
         assert not done
         directory.answers.set()
         assert (await new).name == "user:user2"
-
-    run_scenario(scenario)
-
-
-def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
-    """A failed lookup changes nothing for known callers. New callers are refused in the meantime."""
-
-    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
-        known = await callers.resolve(ALICE)
-        directory.down = True
-        clock.seconds += CALLER_CACHE_SECONDS
-        assert await callers.resolve(ALICE) == known
-        with pytest.raises(UnknownCaller):
-            await callers.resolve(BOB)
 
     run_scenario(scenario)
 
@@ -111,32 +92,39 @@ def test_group_changes_take_effect_within_seconds() -> None:
     run_scenario(scenario)
 
 
-def test_group_that_only_the_process_has_is_accepted() -> None:
-    """An example is the group of a unit with `SupplementaryGroups=`. If the user has left the group since the process started, it
-    no longer counts. It counts again for a process that started later.
-    """
-
-    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
-        session = UnixPeer(1, 1, frozenset({9}), started_at=clock.seconds - 1)
-        assert "group:held9" in (await callers.resolve(session)).principals
+def test_new_login_has_a_new_group_at_once() -> None:
+    async def scenario(callers: CallerResolver, directory: FakeNameService, _clock: FakeClock) -> None:
+        await callers.resolve(ALICE)
         directory.groups[9] = "admins"
-        clock.seconds += CALLER_CACHE_SECONDS
-        assert "group:admins" in (await callers.resolve(session)).principals
-        del directory.groups[9]
-        clock.seconds += CALLER_CACHE_SECONDS
-        assert (await callers.resolve(session)).principals == {"user:user1", "group:staff"}
-        unit = session._replace(started_at=clock.seconds + 1)
-        assert "group:held9" in (await callers.resolve(unit)).principals
+        assert "group:admins" in (await callers.resolve(UnixPeer(1, frozenset({1, 9})))).principals
+
+    run_scenario(scenario)
+
+
+def test_late_answer_for_the_unit_does_not_extend_the_groups_of_the_user() -> None:
+    """The five seconds count from the older of the two answers."""
+
+    async def scenario(_callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
+        callers = CallerResolver(clock, lambda _: None, directory, lambda _unit, _previous: frozenset({(9, "named")}))
+        job = UnixPeer(1, frozenset({1, 9}), "job.service")
+        await callers.resolve(job)
+        clock.seconds += 1
+        await callers.resolve(ALICE)
+        directory.groups.clear()
+        clock.seconds += CALLER_CACHE_SECONDS - 1
+        assert (await callers.resolve(job)).principals == {"user:user1", "group:staff", "group:named"}
+        clock.seconds += 1
+        assert (await callers.resolve(job)).principals == {"user:user1", "group:named"}
 
     run_scenario(scenario)
 
 
 def test_local_users_and_their_groups_are_found() -> None:
     """The result is the same as from the standard library."""
-    found = look_up_user_groups(os.getuid(), os.getgid(), frozenset(), {})
-    assert found is not None
-    assert found.member_groups.keys() == set(os.getgrouplist(found.name, os.getgid()))
-    assert look_up_user_groups(54321, 54321, frozenset(), {}) is None
+    found = look_up_user_groups(os.getuid(), None)
+    assert found.groups.keys() == set(os.getgrouplist(*found.user))
+    with pytest.raises(UnknownCaller):
+        look_up_user_groups(54321, None)
 
 
 def test_start_time_is_known_only_for_existing_processes() -> None:
@@ -171,15 +159,42 @@ for ask in (lambda: nss.get_user_group_ids("root", 0), lambda: nss.get_unix_user
 """
 
 
+# Replaces an NSS module whose directory is down. It knows no user, and only the group 1, which is local.
+FAILING_LOOKUP_SOURCE = """
+#include <errno.h>
+#include <grp.h>
+int getgrouplist(const char *user, gid_t gid, gid_t *groups, int *count) { *count = 1; groups[0] = gid; return 1; }
+int getpwuid_r(unsigned uid, void *entry, char *buffer, size_t size, void **found) { return EAGAIN; }
+int getgrgid_r(gid_t gid, struct group *entry, char *buffer, size_t size, struct group **found) {
+    entry->gr_name = "local"; *found = entry; return gid == 1 ? 0 : EAGAIN;
+}
+"""
+OUTAGE_SCRIPT = """
+from ssod.api.callers import UnixUser, UnknownCaller, UserGroups, look_up_user_groups
+known = UserGroups(UnixUser("alice", 2), {1: "local", 2: "alice", 3: "remote"})
+print(*sorted(look_up_user_groups(1000, known).groups.values()))
+try:
+    look_up_user_groups(1001, None)
+except UnknownCaller:
+    print("refused")
+"""
+
+
+@pytest.mark.needs("cc")
+def test_known_user_keeps_only_the_groups_of_the_directory_that_is_down(tmp_path: Path) -> None:
+    """The removal from a local group takes effect. New users are refused."""
+    environment = os.environ | {"LD_PRELOAD": str(build_library(tmp_path, FAILING_LOOKUP_SOURCE))}
+    printed = subprocess.check_output([sys.executable, "-c", OUTAGE_SCRIPT], env=environment, text=True, timeout=LIMIT)
+    assert printed.splitlines() == ["alice remote", "refused"]
+
+
 @pytest.mark.needs("cc")
 def test_other_threads_continue_while_the_directory_hangs(tmp_path: Path) -> None:
     """One of them is the event loop. Python's own os.getgrouplist would stop all threads."""
-    (tmp_path / "hanging.c").write_text(HANGING_LOOKUP_SOURCE)
-    command = ["cc", "-shared", "-fPIC", "-o", "hanging.so", "hanging.c"]
-    subprocess.run(command, cwd=tmp_path, check=True)
+    library = build_library(tmp_path, HANGING_LOOKUP_SOURCE)
     ours, theirs = os.pipe()
     try:
-        environment = os.environ | {"LD_PRELOAD": str(tmp_path / "hanging.so"), "PIPE": str(ours)}
+        environment = os.environ | {"LD_PRELOAD": str(library), "PIPE": str(ours)}
         command = [sys.executable, "-c", LOOKUP_SCRIPT, str(theirs)]
         subprocess.run(command, env=environment, pass_fds=(ours, theirs), timeout=LIMIT, check=True)
     finally:

@@ -56,7 +56,7 @@ async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str
 
     headers = [(b"if-none-match", etag.encode())] if etag else []
     scope = {"method": "GET", "path": path, "raw_path": path.encode(), "query_string": query.encode(), "headers": headers}
-    await app({**scope, "peer": UnixPeer(1, 1)}, receive, send)
+    await app({**scope, "peer": UnixPeer(1)}, receive, send)
     return sent[0]["status"], dict(sent[0]["headers"]).get(b"etag", b"").decode(), sent[1]["body"]
 
 

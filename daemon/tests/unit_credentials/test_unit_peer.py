@@ -18,7 +18,8 @@ from hypothesis import strategies as st
 from units import control_group
 
 from ssod.errors import MalformedRequest
-from ssod.unit_credentials.unit_peer import UnitCredentialRequest, identify_unit_peer, parse_systemd_peer_address, unit_from_cgroup
+from ssod.system.peer_process import unit_from_cgroup
+from ssod.unit_credentials.unit_peer import UnitCredentialRequest, identify_unit_peer, parse_systemd_peer_address
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ See docs/internals/adr/0002-http-stack.md. `scope["peer"]` is a UnixPeer or a Tl
 import asyncio
 import re
 import socket
-import struct
+import time
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Final, NamedTuple
@@ -18,7 +18,7 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
 from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS, format_byte_size
 from ssod.errors import MalformedRequest, RequestHeadTooLarge, RequestStalled, SsodError
-from ssod.system.peer_process import get_peer_groups, get_process_start_time
+from ssod.system.peer_process import get_peer_credentials, get_peer_groups, get_peer_unit
 from ssod.system.tls import TlsPeer, identify_tls_peer
 
 # A request takes the fast path only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
@@ -45,18 +45,15 @@ REQUEST_HEAD_TOO_LARGE: Final = RequestHeadTooLarge(
     f"the path and the headers are larger than {format_byte_size(MAX_REQUEST_HEAD_BYTES)}", next_step="send less"
 )
 
-_SO_PEERCRED_STRUCT = struct.Struct("3i")
-
 
 class UnixPeer(NamedTuple):
-    """The process that connected, as identified by the kernel. `groups` are its supplementary groups, such as those of
-    `SupplementaryGroups=`. `started_at` is its start time by CLOCK_BOOTTIME.
+    """The process that connected, as identified by the kernel. `groups` are its primary and supplementary groups. `unit` is
+    its system unit, if that is known.
     """
 
     uid: int
-    gid: int
     groups: frozenset[int] = frozenset()
-    started_at: float = 0.0
+    unit: str | None = None
 
 
 class LoopbackPeer(NamedTuple):
@@ -78,6 +75,15 @@ class FastPathRequestState:
     disconnected = False
     keep_alive = True
     message_event = asyncio.Event()  # nobody waits for it
+
+
+def _identify_unix_peer(connection: socket.socket) -> UnixPeer:
+    pid, uid, gid = get_peer_credentials(connection)
+    try:
+        unit = get_peer_unit(connection, pid, time.clock_gettime(time.CLOCK_BOOTTIME))
+    except OSError:  # the process has ended, or /proc hides it
+        unit = None
+    return UnixPeer(uid, get_peer_groups(connection) | {gid}, unit)
 
 
 class HttpConnection(HttpToolsProtocol):
@@ -110,9 +116,7 @@ class HttpConnection(HttpToolsProtocol):
         tls = transport.get_extra_info("ssl_object")
         if tls is not None:
             return identify_tls_peer(tls)
-        unix = transport.get_extra_info("socket")
-        pid, uid, gid = _SO_PEERCRED_STRUCT.unpack(unix.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _SO_PEERCRED_STRUCT.size))
-        return UnixPeer(uid, gid, get_peer_groups(unix), get_process_start_time(pid) or 0.0)
+        return _identify_unix_peer(transport.get_extra_info("socket"))
 
     def data_received(self, data: bytes) -> None:
         self.chunk_bytes = len(data)

@@ -7,6 +7,7 @@ If the journal does not accept a line at once, the line is dropped and counted.
 import logging
 import select
 import sys
+import threading
 import traceback
 
 _STDERR_FD = 2
@@ -19,15 +20,17 @@ class _NonBlockingStderr:
         self._ready = select.poll()
         self._ready.register(_STDERR_FD, select.POLLOUT)
         self._dropped = 0
+        self._lock = threading.RLock()  # `poll` raises an error if two threads call it at once
 
     def write(self, line: str) -> None:
-        if not self._ready.poll(0):
-            self._dropped += 1
-            return
-        if self._dropped:
-            line = f"{line} dropped_before={self._dropped}"
-            self._dropped = 0
-        print(line, file=sys.stderr, flush=True)
+        with self._lock:
+            if not self._ready.poll(0):
+                self._dropped += 1
+                return
+            if self._dropped:
+                line = f"{line} dropped_before={self._dropped}"
+                self._dropped = 0
+            print(line, file=sys.stderr, flush=True)
 
 
 _output = _NonBlockingStderr()

@@ -45,14 +45,20 @@ class UnixUser(NamedTuple):
 
 def get_unix_user(uid: int) -> UnixUser | None:
     """None if the user does not exist. Raises OSError if the name service fails."""
-    entry = _look_up_nss_entry(_libc.getpwuid_r, _PasswdStruct(), uid)
+    entry = _look_up_nss_entry(_libc.getpwuid_r, _PasswdStruct(), ctypes.c_uint32(uid))
     return UnixUser(*entry) if entry is not None else None
 
 
 def get_unix_group_name(gid: int) -> str | None:
     """None if the group does not exist. Raises OSError if the name service fails."""
-    entry = _look_up_nss_entry(_libc.getgrgid_r, _UnixGroupStruct(), gid)
+    entry = _look_up_nss_entry(_libc.getgrgid_r, _UnixGroupStruct(), ctypes.c_uint32(gid))
     return entry[0] if entry is not None else None
+
+
+def get_unix_group_id(name: str) -> int | None:
+    """None if the group does not exist. Raises OSError if the name service fails."""
+    entry = _look_up_nss_entry(_libc.getgrnam_r, _UnixGroupStruct(), os.fsencode(name))
+    return entry[1] if entry is not None else None
 
 
 def get_user_group_ids(user: str, gid: int) -> frozenset[int]:
@@ -65,12 +71,12 @@ def get_user_group_ids(user: str, gid: int) -> frozenset[int]:
         capacity = max(count.value, 2 * capacity)
 
 
-def _look_up_nss_entry(function: Any, entry: Any, number: int) -> tuple[str, int] | None:
+def _look_up_nss_entry(function: Any, entry: Any, key: ctypes.c_uint32 | bytes) -> tuple[str, int] | None:
     """The name and the group of the entry."""
     size, result = _INITIAL_NSS_BUFFER_BYTES, ctypes.c_void_p()
     while True:
         buffer = ctypes.create_string_buffer(size)
-        failed = function(ctypes.c_uint32(number), ctypes.byref(entry), buffer, ctypes.c_size_t(size), ctypes.byref(result))
+        failed = function(key, ctypes.byref(entry), buffer, ctypes.c_size_t(size), ctypes.byref(result))
         if failed != _ERANGE or size >= _MAX_NSS_BUFFER_BYTES:
             break
         size *= 4
