@@ -31,8 +31,11 @@ def ssoctl(server: Server, *words: str) -> str:
 
 
 def health(server: Server) -> str:
-    """The certificates of the tests last for a day, so do not warn of that."""
-    return ssoctl(server, "check-health", "--certificate-days", "0")
+    """The certificates of the tests last for a day, so do not warn of that. Ignore the warning about swap, which depends on the
+    machine and on the user who runs the tests.
+    """
+    line = re.sub(r"keys can reach swap[^;|]*(; )?", "", ssoctl(server, "check-health", "--certificate-days", "0"))
+    return line.replace("SSO WARNING - |", "SSO OK - |")
 
 
 def attached_column(server: Server, other: str) -> str:

@@ -68,6 +68,25 @@ def test_daemon_runs_as_its_own_user_without_capabilities(host: Host) -> None:
     assert lines["NoNewPrivs"].strip() == "1"
 
 
+def test_daemon_cannot_be_dumped(host: Host) -> None:
+    """The kernel gives the files of such a process to root, and lets no other process of its user read its memory."""
+    pid = int(host.check_output("systemctl show ssod -p MainPID --value"))
+    assert host.file(f"/proc/{pid}/mem").user == "root"
+    assert host.run(f"runuser -u ssod -- cat /proc/{pid}/maps").rc != 0
+
+
+def test_keys_stay_out_of_swap_or_the_status_says_so(host: Host) -> None:
+    """Test hosts share the swap, the control groups and the limits of this machine. So the kernel's answers decide what is expected."""
+    assert set(host.check_output("systemctl show ssod -p MemorySwapMax -p LimitMEMLOCK").split()) == {"MemorySwapMax=0", "LimitMEMLOCK=infinity"}
+    pid = int(host.check_output("systemctl show ssod -p MainPID --value"))
+    is_locked = not re.search(r"VmLck:\s+0 kB", host.check_output(f"cat /proc/{pid}/status"))
+    lock = "import ctypes, sys; sys.exit(ctypes.CDLL(None).mlockall(1) != 0)"
+    assert is_locked == host.run("systemd-run --quiet --wait --collect --uid=ssod -p LimitMEMLOCK=infinity python3 -c %s", lock).succeeded
+    is_limited = host.run("cat /sys/fs/cgroup/system.slice/ssod.service/memory.swap.max").stdout == "0\n"
+    has_swap = bool(host.check_output("tail -n +2 /proc/swaps"))
+    assert bool(status(host)["server"]["memory_problem"]) == (has_swap and not is_locked and not is_limited)
+
+
 @pytest.mark.parametrize(
     ("path", "user", "group", "mode"),
     [

@@ -50,6 +50,7 @@ _sso_sandbox:
   - RestrictSUIDSGID=yes
   - LimitCORE=0
   - MemorySwapMax=0
+  - LimitMEMLOCK=infinity
   - KeyringMode=private
   - "LoadCredential=secret.age:{{ _sso_scratch }}/secret.age"
 _sso_handed_over: >-

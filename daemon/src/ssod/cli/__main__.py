@@ -65,10 +65,12 @@ def _run_full_cli() -> int:
     # Loading modules creates many objects and little garbage. So look for garbage less often.
     gc.set_threshold(100_000)
     try:
+        from ssod.cli.common.key_commands import protect_key_command
         from ssod.cli.main import run
     except KeyboardInterrupt:
         print("\nssoctl: interrupted\n  - nothing was changed", file=sys.stderr)
         return ExitCode.INTERRUPTED
+    protect_key_command(sys.argv[1:])
     return run()
 
 

@@ -13,6 +13,8 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.services import HaServices
 from ssod.node.sealed_cache import SEALED_CACHE_WRITE_INTERVAL
 from ssod.rotation.progress import ReEncryptionCounter
+from ssod.system import log
+from ssod.system.memory import find_memory_problem
 from ssod.system.tasks import BackgroundLoop, repeat_every
 
 # Seconds between two checks whether this server must ask others for their ledgers.
@@ -32,6 +34,8 @@ SOCKET_CHECK_INTERVAL = 5.0
 RE_ENCRYPTION_RECOUNT_INTERVAL = 60.0
 # Seconds between two checks of the sealed copy. Without a copy, a standby would have no keyring after a restart.
 SEALED_COPY_CHECK_INTERVAL = 15.0
+# Seconds between two checks whether keys can reach swap. Somebody may turn swap on while ssod runs.
+MEMORY_CHECK_INTERVAL = 5.0
 
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
@@ -40,6 +44,9 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     async def checkpoint_audit_log() -> None:
         await resources.checkpoint_audit_log()
         await ha.heartbeat.report_audit_head()
+
+    async def check_memory() -> None:
+        ha.node.memory.set_problem(find_memory_problem(), log.warning)
 
     if (cache := ha.keyring_store.cache) is not None:
         yield repeat_every(min(SEALED_CACHE_WRITE_INTERVAL, cache.max_age / 10), cache.record_age)
@@ -51,6 +58,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
+    yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)
 
 
 def _watch_mandate(ha: HaServices) -> BackgroundLoop:

@@ -24,6 +24,7 @@ from ssod.daemon.resources import DaemonResources
 from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.errors import SsodError
 from ssod.system import log, tls
+from ssod.system.memory import find_memory_problem, protect_memory
 from ssod.system.sd_notify import SystemdNotifier
 from ssod.system.tasks import repeat_forever, spawn_background_task
 
@@ -75,6 +76,7 @@ class Daemon:
 
     async def _start(self, schema: DatabaseSchemaCheck) -> None:
         ha, health = self._context.ha, self._context.node.health
+        self._context.node.memory.set_problem(find_memory_problem(), log.warning)
         self._dispatcher.subscribe_to_commits()
         ha.ledger_store.load()
         await schema.check_at_start()
@@ -202,6 +204,7 @@ def main() -> None:
     arguments = parser.parse_args()
     log.quiet_library_logs()
     os.umask(0o077)
+    protect_memory()
     try:
         config = read_config_file(arguments.config)
         _log_config_warnings(config)

@@ -168,5 +168,5 @@ class Health:
             node.seal.problem,
             node.view.ledger_problem,
         ]
-        warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now)]
+        warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now), node.memory.problem]
         return "; ".join(filter(None, [self.server_removed_message, main, *problems, *warnings]))

@@ -24,7 +24,7 @@ from ssod.core.ha.transitions import step_state_machine
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
-from ssod.node.status import CertificateStatus, MasterLeaseStatus, SealedFileStatus, TakeoverStatus
+from ssod.node.status import CertificateStatus, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
 from ssod.node.view import DatabaseView
 
 
@@ -56,6 +56,7 @@ class Node:
         self.keyring_holder = KeyringHolder(clock, self.wake_waiters)
         self.view = DatabaseView(self.wake_waiters)  # a removed server may be waiting for a keyring
         self.seal = SealedFileStatus()
+        self.memory = MemoryStatus()
         self.certificate = CertificateStatus()
         self.lease = MasterLeaseStatus()
         self.takeover = TakeoverStatus()

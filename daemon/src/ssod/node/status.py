@@ -1,4 +1,4 @@
-"""The last known status of this server's sealed file, certificate, lease and takeovers."""
+"""The last known status of this server's sealed file, memory, certificate, lease and takeovers."""
 
 from collections.abc import Callable, Iterable
 from datetime import datetime
@@ -28,6 +28,16 @@ class SealedFileStatus:
 
     def set_write_error(self, error: OSError, warn: Callable[[str], None]) -> None:
         self.set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}", warn)
+
+
+class MemoryStatus:
+    problem: str | None = None  # set if keys can reach swap or a core dump
+
+    def set_problem(self, problem: str | None, warn: Callable[[str], None]) -> None:
+        """Checks repeat every few seconds, so `warn` is called only for a new problem."""
+        if problem is not None and problem != self.problem:
+            warn(problem)
+        self.problem = problem
 
 
 class CertificateStatus:

@@ -22,6 +22,7 @@ from ssod.recovery.repository import RecoveryRepository
 from ssod.recovery.service import take_over_restored_database, verify_dump_against_backup
 from ssod.schemas.recovery import RecoveryErrorDetails, RecoveryResponse, TakeOverReport
 from ssod.secret.backup import BackupDecryptionKey, decrypt_backup
+from ssod.system.memory import protect_memory
 
 
 class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -63,6 +64,7 @@ def _handle_recovery_request(request: RecoveryRequest) -> RecoveryResponse:
 
 
 def main() -> None:
+    protect_memory()
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=RecoveryRequest)
     try:
         response = _handle_recovery_request(request)

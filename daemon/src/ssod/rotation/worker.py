@@ -17,6 +17,7 @@ from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository, ValuePlace
+from ssod.system.memory import protect_memory
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
 RE_ENCRYPTION_NICENESS = 10
@@ -72,6 +73,7 @@ def _to_error_details(error: SsodError) -> ReEncryptionErrorDetails:
 
 
 def main() -> None:
+    protect_memory()
     lines = sys.stdin.buffer
     address = msgspec.json.decode(lines.readline(), type=DatabaseAddress)
     database = Database(create_database_engine(address.url, address.password_file))

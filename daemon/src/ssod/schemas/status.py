@@ -75,6 +75,7 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     can_encrypt: bool
     can_decrypt: bool
     audit_problem: str = ""
+    memory_problem: str = ""
     certificate_expires_at: Time
     certificate: Certificate
     uptime_seconds: int = 0

@@ -15,6 +15,7 @@ import msgspec
 
 from ssod.core.crypto import shares
 from ssod.errors import SharesRefused
+from ssod.system.memory import protect_memory
 
 # `age` refuses a file if it estimates that decryption takes too long. On a busy machine, this estimate can be far too high, so try
 # this many times.
@@ -113,6 +114,7 @@ def _decrypt_age_file(request: AgeRequest) -> AgeProcessResult:
 
 
 def main() -> None:
+    protect_memory()
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=AgeRequest)
     response = _encrypt_age_file(request) if request.act == "seal" else _decrypt_age_file(request)
     sys.stdout.buffer.write(msgspec.json.encode(response))

@@ -34,6 +34,7 @@ class _NodeMetricsCollector(Collector):
                 "Whether the audit log can be written: without it nothing is done.",
                 not node.health.is_audit_down,
             ),
+            ("ssod_memory_protected", "Whether keys stay out of swap and core dumps.", node.memory.problem is None),
             ("ssod_may_become_master", "Whether this server may become the master.", node.settings.may_become_master),
             (
                 "ssod_fit_as_master",

@@ -89,7 +89,8 @@ class StatusPage(ServiceBase):
         if node.certificate.removal_message or not node.health.can_decrypt or not node.health.can_encrypt or not node.is_attached:
             return "alarm"
         age_warning = health_messages.secret_age_warning(node.keyring, node.clock.now())
-        has_warning = unfit or node.health.audit_problem or node.seal.problem or node.health.certificate_warning() or age_warning
+        has_problem = node.health.audit_problem or node.seal.problem or node.memory.problem
+        has_warning = unfit or has_problem or node.health.certificate_warning() or age_warning
         return "warning" if self.additional_problems() or has_warning else "well"
 
     def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:

@@ -77,6 +77,7 @@ class StatusReporter(ServiceBase):
                 can_encrypt=node.health.can_encrypt,
                 can_decrypt=node.health.can_decrypt,
                 audit_problem=node.health.audit_problem.message if node.health.audit_problem is not None else "",
+                memory_problem=node.memory.problem or "",
                 certificate_expires_at=format_timestamp(self._identity().expiry.at),
                 certificate=self._certificate_status(),
                 uptime_seconds=round(node.clock.monotonic() - self._started_at),
