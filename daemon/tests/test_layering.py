@@ -27,6 +27,7 @@ PACKAGES = [
     "api",
     "access",
     "node",
+    "rights",
     "servers",
     "applications",
     "mappings",

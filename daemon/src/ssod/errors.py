@@ -17,6 +17,7 @@ SsodError
 │   ├── UnitCredentialTaken
 │   ├── ExternalIdTaken             the external account belongs to another principal
 │   ├── NoCredentials
+│   ├── RowNotTrusted               no server has signed the row as it is, or somebody has put it back
 │   └── ServerIsMaster, LastCertificateOfServer
 ├── Rejected                   422  the input can be read, but is wrong
 │   ├── CiphertextRejected, UnknownKeyId
@@ -136,6 +137,10 @@ class ExternalIdTaken(Refused):
 
 class NoCredentials(Refused):
     problem, title = "no-credentials", "the mapping has no credentials"
+
+
+class RowNotTrusted(Refused):
+    problem, title = "row-not-trusted", "a row of the SSO database was changed outside the SSO servers"
 
 
 class ImportRefused(Refused):

@@ -12,8 +12,8 @@ from concurrently import run_concurrently
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.db.database import Database
-from ssod.db.environment import ServerRepository
 from ssod.db.records import Certificate, Revocation
+from ssod.db.servers import ServerRepository
 from ssod.errors import LastCertificateOfServer
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

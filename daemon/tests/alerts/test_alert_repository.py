@@ -16,8 +16,9 @@ from ssod.core.alerts.conditions import LastServerReport
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, ALERT_KINDS, SentAlert
 from ssod.db import schema as t
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, MasterKeyRecord, ServerReport
+from ssod.db.servers import ServerRepository
 
 LOST_ALERT = ("SsoMasterLost", "", "")
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

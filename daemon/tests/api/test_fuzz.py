@@ -107,6 +107,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/master/pause", {"reason": "x", "seconds": 1}),
     ("POST", "/v1/master/resume", {"reason": "x"}),
     ("POST", "/v1/master/repair", {"dry_run": True}),
+    ("POST", "/v1/rights/adopt", {"dry_run": True, "after": '[4,["app"]]'}),
     ("GET", "/v1/servers", None),
     ("PUT", "/v1/servers/s9", {"address": "127.0.0.1:1", "may_become_master": False}),
     ("DELETE", "/v1/servers/s9", None),

@@ -129,6 +129,7 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("manage master", "POST", "/v1/master/pause", {"reason": "x", "seconds": 1}),
     ("manage master", "POST", "/v1/master/resume", {}),
     ("manage master", "POST", "/v1/master/repair", {}),
+    ("manage roles", "POST", "/v1/rights/adopt", {}),
     ("manage servers", "GET", "/v1/servers", None),
     ("manage servers", "PUT", "/v1/servers/s9", {"address": "nowhere.example:1"}),
     ("manage servers", "DELETE", "/v1/servers/s9", None),

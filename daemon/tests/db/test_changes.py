@@ -15,8 +15,9 @@ from ssod.access.revocation_repository import CertificateRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, MAX_ANNOUNCED_CHANGES, Change, announce_changes, decode_changes
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, Certificate, ConfigRecord, Mapping, MappingChange, MasterKeyRecord, UnitCredential
+from ssod.db.servers import ServerRepository
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
 from ssod.unit_credentials.repository import UnitCredentialRepository

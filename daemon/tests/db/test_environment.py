@@ -13,8 +13,9 @@ from sqlalchemy import text
 from waiting import wait_for
 
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord, ServerReport
+from ssod.db.servers import ServerRepository
 from ssod.errors import MasterSecretExists, ServerNotFound, StaleEpoch
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

@@ -18,7 +18,8 @@ from sqlalchemy import text
 from ssod.core.ha.lease import DaemonInstance
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
+from ssod.db.servers import ServerRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 

@@ -14,7 +14,8 @@ from waiting import report_seconds
 
 from ssod.db.database import Database, describe_database_error
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
+from ssod.db.servers import ServerRepository
 from ssod.errors import DatabaseUnavailable
 
 

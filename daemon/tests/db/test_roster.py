@@ -11,8 +11,9 @@ from concurrently import run_concurrently
 from sqlalchemy import text
 
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import ServerReport
+from ssod.db.servers import ServerRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 REPORT = ServerReport(True, "ab" * 16, None, 3, "0.1.0")

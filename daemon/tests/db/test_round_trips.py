@@ -14,8 +14,9 @@ from postgres import Postgres
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
+from ssod.db.servers import ServerRepository
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import Field
 

@@ -14,7 +14,7 @@ from databases import create_schema
 
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import ServerRepository
+from ssod.db.servers import ServerRepository
 from ssod.errors import DatabaseUnavailable
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

@@ -62,12 +62,13 @@ NOW = datetime(2026, 1, 2, tzinfo=UTC)
 KEY = secret(1).id
 
 
-def fill_store(database: Database, envelope: bytes = b"e") -> StoreRows:
+def fill_store(database: Database, ciphertext: bytes = b"e") -> StoreRows:
     """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
     environment, store = EnvironmentRepository(database), ImportRepository(database)
     environment.activate_master("m1", 0, None)
     environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     fields = (Field("a"), Field("b"))
+    envelope = b"\x01" + KEY + ciphertext
     envelopes = [{"a": envelope, "b": envelope}, {}, {"b": envelope}]
     rows = StoreRows.empty()
     for number in "12":

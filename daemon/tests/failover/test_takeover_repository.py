@@ -16,7 +16,8 @@ from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.takeover import MAX_TAKEOVERS_PER_WINDOW, REASON_TOO_MANY_TAKEOVERS, TAKEOVER_LIMIT_WINDOW_SECONDS, TakeoverState
 from ssod.db import schema as t
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
+from ssod.db.servers import ServerRepository
 from ssod.failover.repository import TakeoverRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

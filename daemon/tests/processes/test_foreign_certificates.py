@@ -34,8 +34,7 @@ class Environment(Fleet):
         self.server_keys = root / "server-keys"
         self.add("m1", "s1")
         for server in self.servers:
-            if is_checked:
-                server.config.write_text("check_rights = true\n" + server.config.read_text())
+            server.check_rights(is_checked)
             self.use(server, self.issue_for_ssod(server.name))
 
     def issue_for_ssod(self, name: str) -> Files:

@@ -212,11 +212,11 @@ def new_servers(disaster: DisasterCopy) -> Iterator[list[Server]]:
             for server in others.servers:
                 server.start()
             n1, s9 = others.servers
-            n1.enrol()
             restored = {"backup": base64.b64encode(disaster.backup.read_bytes()).decode(), "identity": str(IDENTITY)}
             n1.ok("POST", "/v1/secret/restore", restored)
+            n1.enrol()
             n1.ok("POST", "/v1/master/activate", {})
-            s9.enrol()
+            s9.enrol(through=n1)
             wait_for(lambda: s9.status()["can_encrypt"], "s9 works")
             yield others.servers
         finally:

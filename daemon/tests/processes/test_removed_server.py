@@ -103,7 +103,7 @@ def test_server_with_a_new_key_can_replace_a_removed_one(fleet: Fleet, tmp_path:
     s2.stop()
     fleet.authority.issue(s2.root, "s2")
     s2.start()
-    s2.enrol()
+    s2.enrol(through=m1)
     wait_for(lambda: s2.status()["can_encrypt"], "the new s2 is attached", target=5)
     assert s2.status()["sentence"].startswith("attached")
     assert m1.call("GET", "/v1/health", files=s2.files)[0] == 200

@@ -101,7 +101,7 @@ class Server:
         everybody = [OWN_GROUP, *administrators]
         self.config = self.root / "ssod.toml"
         self.config.write_text(
-            f"""
+            f"""check_rights = true
 [server]
 name = "{name}"
 address = "{self.address}"
@@ -135,6 +135,10 @@ file = "{self.audit}"
         """Replace the section with this name, from the next start on."""
         before, _, rest = self.config.read_text().partition(f"[{section}]\n")
         self.config.write_text(f"{before}[{section}]\n{lines}\n[{rest.partition('[')[2]}")
+
+    def check_rights(self, is_checked: bool) -> None:
+        """Switch the check of signed rows on or off, from the next start or reload on."""
+        self.config.write_text(f"check_rights = {str(is_checked).lower()}\n" + self.config.read_text().partition("\n")[2])
 
     def listen_locally(self) -> int:
         """Serve the OpenBao API on a port of loopback from the next start on. Returns the port."""
@@ -224,8 +228,11 @@ file = "{self.audit}"
         assert document["status"] == status
         return document | {"type": document["type"].removeprefix("urn:holdfast:problem:")}
 
-    def enrol(self) -> None:
-        self.ok("PUT", f"/v1/servers/{quote(self.name)}", {"address": self.address, "may_become_master": self.may_become_master})
+    def enrol(self, through: Server | None = None) -> None:
+        """Once there is a master secret, only a server that has it can sign the enrolment."""
+        (through or self).ok(
+            "PUT", f"/v1/servers/{quote(self.name)}", {"address": self.address, "may_become_master": self.may_become_master}
+        )
 
     def status(self) -> Any:
         return self.ok("GET", "/v1/status")["server"]
@@ -288,7 +295,7 @@ class Fleet:
         self.backup = make_ready(self.servers[0])
         self.servers[0].ok("PUT", "/v1/applications/app", {"enabled": True, "users": [OWN_GROUP], "fields": FIELDS})
         for server in self.servers[1:]:
-            server.enrol()
+            server.enrol(through=self.servers[0])
             wait_for(lambda server=server: server.status()["can_encrypt"], f"{server.name} can encrypt")
 
     def __getitem__(self, name: str) -> Server:

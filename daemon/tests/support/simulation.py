@@ -54,7 +54,6 @@ from ssod.node.sealed_cache import SealedCache
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.rotation.repository import RotationRepository
 from ssod.schemas.peers import PeerLook
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SealedCopy
@@ -280,6 +279,7 @@ class Host(Services):
         self.node = Node(
             state, NodeSettings(self.mandate, standby), world.clock, self.log_messages.append, self.audit, lambda: True
         )
+        self.node.rights.set_checked(world.checks_rights)
         self.cache = (
             SealedCache(self.node, self.sealed, self.executor, self.warnings.append, cache_max_age) if cache_max_age else None
         )
@@ -321,7 +321,7 @@ class Host(Services):
             info=self.warnings.append,
             warn=self.warnings.append,
         )
-        re_encryptor = partial(self.executor, BatchReEncryptor(RotationRepository(self.database), random))
+        re_encryptor = partial(self.executor, BatchReEncryptor(self.database, random))
         super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 
@@ -348,6 +348,7 @@ class World:
         self.clock = FakeClock()
         self.network = Network()
         self.cache_max_age = 0.0
+        self.checks_rights = True
         self.starts = itertools.count()
 
     async def servers(self, *names: str) -> list[Host]:
@@ -362,14 +363,15 @@ class World:
             master.servers.enrol(
                 host.node.state.server, f"{host.node.state.server}:7443", host.node.settings.may_become_master, START_TIME
             )
-        master.application_repository.put(APP, None)
         await master.mastership.activate(ADMIN, None, dry_run=False)
         await master.secret.generate(ADMIN)
+        master.application_repository.put(APP, None)
         assert master.node.keyring is not None
         record = BackupRecord("a" * 64, master.node.keyring.current.id, START_TIME, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record)
         for host in hosts:
             await host.ha.fetcher.refresh_now()
+            await host.rights_monitor.apply_news()
             await host.authorizer.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:

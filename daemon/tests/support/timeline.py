@@ -88,6 +88,7 @@ class Timeline:
     async def poll(self, host: Host) -> None:
         """Run each loop of a server once."""
         await host.ha.fetcher.refresh()
+        await host.rights_monitor.apply_news()
         await host.authorizer.reload()
         await host.ha.ledger_sync.retry_if_incomplete()
         await drain()

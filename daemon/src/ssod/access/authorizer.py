@@ -73,6 +73,9 @@ class Authorizer:
         self._applied_reload_by_name: dict[str, int] = {}
         self.configured_grants = configured
         self.stored_grants = RoleGrants()
+        # The roles and applications whose signatures this server cannot check. Their users must try again later.
+        self.unchecked_grants = RoleGrants()
+        self._unchecked_applications: set[str] = set()
         self.disabled_at: datetime | None = None
         self.revocations: list[Revocation] = []
         self.revoked_keys: dict[str, Revocation] = {}
@@ -101,12 +104,18 @@ class Authorizer:
         Raises Forbidden, which the API audits (common/denial_log.py). Also raises DatabaseUnavailable and AuditUnavailable.
         """
         if right is not NO_ROLE_REQUIRED:
-            subject = f"application {application.name}" if application else ""
-            require_right(right, call.caller, self._caller_roles(call.caller, application), subject)
+            roles = self._caller_roles(call.caller, application)
+            if roles.isdisjoint(ROLES_BY_RIGHT[right]):
+                self._refuse(right, call.caller, f"application {application.name}" if application else "")
         permit = Permit(self._audit, call)
         if isinstance(audit, tuple):
             permit.audit(*audit)
         return permit
+
+    def _refuse(self, right: str, caller: Caller, subject: str = "") -> None:
+        if effective_roles(caller, self.unchecked_grants) & ROLES_BY_RIGHT[right]:
+            raise self._repository.rights.missing_secret_error()
+        require_right(right, caller, frozenset(), subject)
 
     def has_right(self, caller: Caller, right: str, application: Application | None) -> bool:
         """Use this only to filter a list."""
@@ -136,6 +145,7 @@ class Authorizer:
             return
         self._applied_reload = reload_number
         self.stored_grants = RoleGrants.from_members(policy.members)
+        self.unchecked_grants = RoleGrants.from_members(policy.unchecked_members)
         self._grants = self.configured_grants | self.stored_grants
         self.disabled_at = policy.disabled_at
         self._stored_revocations = policy.revoked
@@ -158,13 +168,17 @@ class Authorizer:
         if self._applications is None:
             self._applications = {}
         cached, loaded = self._applications, {each.name: each for each in (a.visible_to_callers for a in applications) if each}
-        for name in cached.keys() | loaded.keys() if names is None else names:
+        for name in cached.keys() | loaded.keys() | self._unchecked_applications if names is None else names:
             if reload_number < max(self._applied_full_reload, self._applied_reload_by_name.get(name, 0)):
                 continue
             if names is not None:
                 self._applied_reload_by_name[name] = reload_number
+            self._unchecked_applications.discard(name)
             if name not in loaded:
                 cached.pop(name, None)
+            elif loaded[name].rejected == "unchecked":
+                cached.pop(name, None)
+                self._unchecked_applications.add(name)
             elif cached.get(name) != loaded[name]:  # keep the same object if nothing has changed, because caches compare with `is`
                 cached[name] = loaded[name]
         if names is None:
@@ -194,13 +208,17 @@ class Authorizer:
 
     async def load_application(self, name: str) -> Application:
         """Return the application. Raises ApplicationNotFound. Raises DatabaseUnavailable if the database cannot be reached,
-        and this server has no copy of the application.
+        and this server has no copy of the application. Raises NoKeyring if it cannot check the application's signature.
         """
         cached = self.cached_application(name)
         if cached is not None:
             return cached
-        if VALID_NAME_PATTERN.fullmatch(name):
+        rights = self._repository.rights
+        # Without a keyring, another read would give the same result.
+        if VALID_NAME_PATTERN.fullmatch(name) and not (name in self._unchecked_applications and rights.host.keyring is None):
             await self.reload([name])
+        if name in self._unchecked_applications:
+            raise rights.missing_secret_error()
         cached = self.cached_application(name)
         if cached is None:
             raise ApplicationNotFound(
@@ -232,7 +250,9 @@ class Authorizer:
         if not self._has_right_anywhere(caller, right):
             await self._reload_throttled()  # the role may have been granted a moment ago
             if not self._has_right_anywhere(caller, right):
-                require_right(right, caller, frozenset())
+                if self._unchecked_applications:
+                    raise self._repository.rights.missing_secret_error()
+                self._refuse(right, caller)
 
     def _has_right_anywhere(self, caller: Caller, right: str) -> bool:
         if effective_roles(caller, self._grants) & ROLES_BY_RIGHT[right]:

@@ -5,50 +5,81 @@ revoked certificates.
 from collections.abc import Collection, Iterable
 from datetime import datetime
 
-from sqlalchemy import Connection, delete, insert, select, update
+from sqlalchemy import Connection, insert, select, update
 
 from ssod.access.revocation_repository import read_revocations
 from ssod.db import schema as t
-from ssod.db.applications import read_applications
+from ssod.db.applications import read_applications_for_policy
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import AccessPolicy
+from ssod.db.signing.rows import delete_signed_rows
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.state import RightsState
+from ssod.db.signing.tables import ROLE_MEMBERS, SSO_SWITCH, Columns
+
+Members = dict[str, frozenset[str]]
+
+_SELECT_SSO_SWITCH = select(t.environment.c.one, t.environment.c.disabled_at, t.environment.c.signature)
 
 
-def read_role_members(connection: Connection) -> dict[str, frozenset[str]]:
-    members: dict[str, set[str]] = {}
-    for role, principal in connection.execute(select(t.role_member.c.role, t.role_member.c.principal)):
-        members.setdefault(role, set()).add(principal)
-    return {role: frozenset(principals) for role, principals in members.items()}
+def _read_members(connection: Connection) -> tuple[Members, Members]:
+    """The members that count, and those that this server cannot check."""
+    valid: dict[str, set[str]] = {}
+    unchecked: dict[str, set[str]] = {}
+    for row in connection.execute(select(t.role_member)).mappings():
+        verdict = signer_of(connection).check(ROLE_MEMBERS, row)
+        if verdict.grants or verdict.cause == "unchecked":
+            (valid if verdict.grants else unchecked).setdefault(row["role"], set()).add(row["principal"])
+    return {role: frozenset(each) for role, each in valid.items()}, {role: frozenset(each) for role, each in unchecked.items()}
 
 
-def _read_sso_disabled_at(connection: Connection) -> datetime | None:
-    disabled_at = connection.execute(select(t.environment.c.disabled_at)).scalar_one()
-    return as_utc(disabled_at) if disabled_at else None
+def read_role_members(connection: Connection) -> Members:
+    """Raises NoKeyring if this server cannot check them."""
+    members, unchecked = _read_members(connection)
+    if unchecked:
+        raise signer_of(connection).state.missing_secret_error()
+    return members
+
+
+def _sso_disabled_at(connection: Connection, row: Columns) -> datetime | None:
+    """If no server has signed that SSO is enabled, it is disabled."""
+    signer = signer_of(connection)
+    verdict = signer.check(SSO_SWITCH, row)
+    if row["disabled_at"] is not None:
+        return as_utc(row["disabled_at"])
+    return None if verdict.grants or verdict.cause == "unchecked" else signer.state.host.utc_now()
 
 
 class AccessRepository(Repository):
+    @property
+    def rights(self) -> RightsState:
+        return self._database.rights
+
     def read_policy(self, names: Collection[str] | None = None) -> AccessPolicy:
         """Read the data for decisions about access, together with all applications, or only with those in `names`."""
         with self._database.read_only_connection() as connection:
-            return AccessPolicy(
-                tuple(read_applications(connection, names) if names is None or names else ()),
-                read_role_members(connection),
-                _read_sso_disabled_at(connection),
-                read_revocations(connection),
-            )
+            applications = tuple(read_applications_for_policy(connection, names) if names is None or names else ())
+            members, unchecked = _read_members(connection)
+            disabled_at = _sso_disabled_at(connection, connection.execute(_SELECT_SSO_SWITCH).mappings().one())
+            return AccessPolicy(applications, members, disabled_at, read_revocations(connection), unchecked)
 
     def replace_role_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
+        """Returns the earlier members. This also deletes the rows of the role that do not count."""
+        desired, columns = frozenset(principals), t.role_member.c
         with self._database.transaction() as connection:
+            signer = signer_of(connection)
+            signer.require_keyring()
             # let two requests at the same time run one after the other
             read_environment(connection, lock=True)
             before = read_role_members(connection).get(role, frozenset())
-            connection.execute(delete(t.role_member).where(t.role_member.c.role == role))
-            rows = [{"role": role, "principal": principal} for principal in sorted(set(principals))]
-            if rows:
-                connection.execute(insert(t.role_member), rows)
+            delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
+            if added := sorted(desired - before):
+                connection.execute(
+                    insert(t.role_member), [signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
+                )
             announce_changes(connection, Change("role", name=role))
             return before
 
@@ -57,9 +88,11 @@ class AccessRepository(Repository):
         was disabled, or None if it is enabled.
         """
         with self._database.transaction() as connection:
-            statement = update(t.environment).values(disabled_at=disabled_at)
-            if disabled_at is not None:
-                statement = statement.where(t.environment.c.disabled_at.is_(None))
-            connection.execute(statement)
+            signer, old = signer_of(connection), connection.execute(_SELECT_SSO_SWITCH.with_for_update()).mappings().one()
+            if disabled_at is None:
+                signer.require_keyring()
+            elif old["disabled_at"] is not None:
+                disabled_at = as_utc(old["disabled_at"])
+            connection.execute(update(t.environment).values(signer.sign(SSO_SWITCH, {**old, "disabled_at": disabled_at}, old)))
             announce_changes(connection, Change("sso"))
-            return _read_sso_disabled_at(connection)
+            return disabled_at

@@ -16,7 +16,7 @@ from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import Certificate, Revocation
-from ssod.db.revocations import delete_expired_certificates
+from ssod.db.revocations import delete_expired_certificates, sign_revocations
 from ssod.errors import LastCertificateOfServer
 
 _CERTIFICATE_COLUMNS = t.certificate.c
@@ -52,6 +52,8 @@ class CertificateRepository(Repository):
             first_revocation = select(func.min(_CERTIFICATE_COLUMNS.revoked_at)).where(_CERTIFICATE_COLUMNS.key == certificate.key)
             revoked_at = connection.execute(first_revocation).scalar_one()
             connection.execute(insert(t.certificate).values(**certificate._asdict(), revoked_at=revoked_at))
+            if revoked_at is not None:
+                sign_revocations(connection, _CERTIFICATE_COLUMNS.key == certificate.key)
 
     def revoke(self, certificate: Certificate, now: datetime) -> None:
         """Revoke this certificate, and all others with the same key. Raises LastCertificateOfServer if an enrolled server would
@@ -71,12 +73,13 @@ class CertificateRepository(Repository):
                 .where(_CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.revoked_at.is_(None))
                 .values(revoked_at=now)
             )
+            sign_revocations(connection, _CERTIFICATE_COLUMNS.key == certificate.key)
             announce_changes(connection, Change("certificate", name=certificate.name))
 
     def cancel_revocation(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
         """Cancel the revocation of a key, and store the records of that with their tags."""
         with self._database.transaction() as connection:
-            connection.execute(update(t.certificate).where(_CERTIFICATE_COLUMNS.key == key).values(revoked_at=None))
+            connection.execute(update(t.certificate).where(_CERTIFICATE_COLUMNS.key == key).values(revoked_at=None, signature=None))
             put_ledger_records(connection, cancellations)
             announce_changes(connection, Change("certificate", name=name))
 

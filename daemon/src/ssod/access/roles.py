@@ -21,8 +21,7 @@ class RoleService:
 
     async def list_roles(self, call: Call) -> list[schemas.Role]:
         self._authorizer.authorize(call, "read roles", audit="never")
-        await self._authorizer.reload([])
-        stored = self._authorizer.stored_grants.members_by_role()
+        stored = await self._read_stored_members()
         return [
             schemas.Role(role=role, members=sorted(stored[role]), configured=self._configured_members(role))
             for role in ENVIRONMENT_ROLES
@@ -36,17 +35,24 @@ class RoleService:
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
         desired = frozenset(map(check_principal, principals))
-        await self._authorizer.reload([])
-        stored = self._authorizer.stored_grants.members_by_role()
+        stored = await self._read_stored_members()
         reject_joined_principals(sorted(desired - stored[role]))
         self._prevent_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}))
         before = stored[role]
-        if desired != before and not dry_run:
+        has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in self._repository.rights.problems)
+        if (desired != before or has_rejected_rows) and not dry_run:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.replace_role_members, role, desired)
             await self._authorizer.reload([])
         changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
         return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
+
+    async def _read_stored_members(self) -> dict[str, frozenset[str]]:
+        """Raises NoKeyring if this server cannot check them."""
+        await self._authorizer.reload([])
+        if self._authorizer.unchecked_grants != RoleGrants():
+            raise self._repository.rights.missing_secret_error()
+        return self._authorizer.stored_grants.members_by_role()
 
     def _prevent_lockout(self, caller: Caller, stored: RoleGrants) -> None:
         if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authorizer.configured_grants):

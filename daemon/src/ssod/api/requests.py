@@ -190,6 +190,13 @@ class DeactivateBody(RequestBody):
     dry_run: bool = False
 
 
+class AdoptBody(RequestBody):
+    """`after` is the `next` of the page before."""
+
+    after: str | None = None
+    dry_run: bool = False
+
+
 class RepairBody(RequestBody):
     dry_run: bool = False
 

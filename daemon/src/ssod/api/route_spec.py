@@ -31,6 +31,7 @@ from ssod.errors import (
     OpenBaoFeatureNotSupported,
     RequestHeadTooLarge,
     RequestStalled,
+    RowNotTrusted,
     ServerBusy,
     SsodError,
     SsoDisabled,
@@ -53,7 +54,7 @@ ErrorClasses = tuple[type[SsodError], ...]
 
 # Problems that several routes have in common, for use in `problems`.
 APPLICATION_ERRORS: Final[ErrorClasses] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
-DECRYPT_ERRORS: Final[ErrorClasses] = (NoKeyring, CiphertextRejected, UnknownKeyId)
+DECRYPT_ERRORS: Final[ErrorClasses] = (NoKeyring, CiphertextRejected, UnknownKeyId, RowNotTrusted)
 ENCRYPT_ERRORS: Final[ErrorClasses] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
 WRITE_ERRORS: Final[ErrorClasses] = (*ENCRYPT_ERRORS, *DECRYPT_ERRORS, StaleMasterSecret, VersionConflict, InvalidValue)
 
@@ -66,7 +67,7 @@ _ERRORS_OF_EVERY_ROUTE: Final[ErrorClasses] = (
     UnknownCaller,
     CertificateRevoked,
 )
-_AUTHORIZATION_ERRORS: Final[ErrorClasses] = (Forbidden, DatabaseUnavailable, AuditUnavailable)
+_AUTHORIZATION_ERRORS: Final[ErrorClasses] = (Forbidden, DatabaseUnavailable, AuditUnavailable, NoKeyring)
 _OPENBAO_ERRORS: Final[ErrorClasses] = (OpenBaoFeatureNotSupported, Forbidden, WrongHostHeader)
 _PEER_ROUTE_ERRORS: Final[ErrorClasses] = (NotEnrolled, DatabaseUnavailable)
 

@@ -17,6 +17,7 @@ from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.places import config_place
 from ssod.core.names import require_valid_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound
@@ -71,10 +72,6 @@ class _CachedConfig(NamedTuple):
 
     def size(self) -> int:
         return sum(map(len, self.record.envelopes.values()))
-
-
-def config_place(application: str, name: str, field: str) -> CiphertextPlace:
-    return CiphertextPlace(application, "config", name, field)
 
 
 def _format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
@@ -264,12 +261,12 @@ class ConfigService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         if dry_run:
-            return (await self._executor(self._repository.get_config, application.name, name)).version
+            return (await self._executor(self._repository.get_config, application.name, name, to_replace=True)).version
         permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._executor(self._repository.delete_config, application.name, name)
 
     async def _find_stored(self, application: str, name: str) -> ConfigRecord | None:
         try:
-            return await self._executor(self._repository.get_config, application, name)
+            return await self._executor(self._repository.get_config, application, name, to_replace=True)
         except ConfigNotFound:
             return None

@@ -70,6 +70,7 @@ def plan_application_change(before: Application | None, desired: Application, us
 
 def _describe_application_changes(before: Application, desired: Application) -> list[str]:
     changes = ["the deletion that was begun is completed"] if before.deleting else []
+    changes += ["the row that was rejected is replaced"] if before.rejected else []
     changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(desired, each)]
     if before.type != desired.type:
         changes.append(f"the type changes from {before.type} to {desired.type}")

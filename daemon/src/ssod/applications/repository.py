@@ -1,11 +1,8 @@
-"""Reads and writes applications and their configurations in the SSO database. Values are stored encrypted, and nothing here
-decrypts them.
-"""
+"""Reads and writes applications and their configurations in the SSO database. Values go in and out encrypted."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from datetime import datetime
 from typing import Any
 
 import msgspec
@@ -20,6 +17,9 @@ from ssod.db.database import Database, Repository
 from ssod.db.environment import read_environment
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts, ConfigEntry, ConfigRecord
+from ssod.db.signing.rows import delete_signed_rows
+from ssod.db.signing.signer import RowSigner, signer_of
+from ssod.db.signing.tables import APPLICATIONS, CONFIGS, UNIT_GRANTS
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
 
@@ -39,7 +39,24 @@ def application_to_row(application: Application, version: int) -> dict[str, Any]
     }
 
 
-def _mark_data_for_deletion(connection: Connection, application: Application, deleting: Collection[str]) -> None:
+def _update_application(connection: Connection, application: Application, old: Any) -> None:
+    signed = signer_of(connection).sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
+    connection.execute(update(t.application).where(t.application.c.name == application.name).values(signed))
+
+
+def _read_application_row(connection: Connection, name: str, *, lock: bool = False) -> Any:
+    statement = select(t.application).where(t.application.c.name == name)
+    return connection.execute(statement.with_for_update() if lock else statement).one_or_none()
+
+
+def _require_application_row(connection: Connection, name: str) -> Any:
+    row = _read_application_row(connection, name)
+    if row is None:
+        raise ApplicationNotFound(f"there is no application {name!r}")
+    return row
+
+
+def _mark_data_for_deletion(connection: Connection, application: Application, old: Any, deleting: Collection[str]) -> None:
     """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
     fields = [
         msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
@@ -50,10 +67,8 @@ def _mark_data_for_deletion(connection: Connection, application: Application, de
         fields.append(Field(DELETING_FIELD_PREFIX))
     else:
         grants &= t.unit_credential.c.field.in_(deleting)
-    connection.execute(delete(t.unit_credential).where(grants))
-    connection.execute(
-        update(t.application).where(t.application.c.name == application.name).values(fields=msgspec.to_builtins(fields))
-    )
+    delete_signed_rows(connection, UNIT_GRANTS, grants)
+    _update_application(connection, application._replace(fields=tuple(fields)), old)
     announce_changes(
         connection, *(Change(kind, application.name) for kind in APPLICATION_CHANGE_KINDS), Change("application", application.name)
     )
@@ -123,8 +138,9 @@ def _count_application_data(connection: Connection, name: str, fields: Iterable[
 
 
 def _delete_application_data(connection: Connection, name: str) -> None:
-    for table in (t.config_value, t.config, t.mapping_value, t.mapping, t.unit_credential):
+    for table in (t.config_value, t.config, t.mapping_value, t.mapping):
         connection.execute(delete(table).where(table.c.application == name))
+    delete_signed_rows(connection, UNIT_GRANTS, t.unit_credential.c.application == name)
     announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
 
 
@@ -140,9 +156,7 @@ def _delete_field_values(connection: Connection, name: str, fields: list[str]) -
             .values(version=table.c.version + 1)
         )
         connection.execute(delete(values).where(affected))
-    connection.execute(
-        delete(t.unit_credential).where(t.unit_credential.c.application == name, t.unit_credential.c.field.in_(fields))
-    )
+    delete_signed_rows(connection, UNIT_GRANTS, t.unit_credential.c.application == name, t.unit_credential.c.field.in_(fields))
     announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
 
 
@@ -183,14 +197,7 @@ class ApplicationRepository(Repository):
 
     def get(self, name: str) -> Application:
         with self._database.read_only_connection() as connection:
-            return self._get(connection, name)
-
-    @staticmethod
-    def _get(connection: Connection, name: str) -> Application:
-        row = connection.execute(select(t.application).where(t.application.c.name == name)).one_or_none()
-        if row is None:
-            raise ApplicationNotFound(f"there is no application {name!r}")
-        return application_from_row(row)
+            return application_from_row(connection, _require_application_row(connection, name))
 
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:
@@ -212,25 +219,24 @@ class ApplicationRepository(Repository):
         """
         with index_scan_transaction(self._database) as connection:
             read_environment(connection, lock=True)  # `put_config` locks this too, so no value is added meanwhile
-            row = connection.execute(
-                select(t.application).where(t.application.c.name == desired.name).with_for_update()
-            ).one_or_none()
+            signer_of(connection).require_keyring()
+            row = _read_application_row(connection, desired.name, lock=True)
             found = 0 if row is None else row.version
             require_expected_version(f"application {desired.name}", found, if_version)
-            before = None if row is None else application_from_row(row)
+            before = None if row is None else application_from_row(connection, row)
             if before is not None and before._replace(version=0) == desired._replace(version=0):
                 return before
             deleting = _fields_to_delete(before, desired) if before else set()
             if before is not None and not deleting <= set(cleared) & set(before.deleting):
                 if has_more_data_rows_than(connection, desired.name, self._batch_size):
-                    _mark_data_for_deletion(connection, before, deleting)
+                    _mark_data_for_deletion(connection, before, row, deleting)
                     return before._replace(deleting=tuple(sorted(deleting)))
                 self._delete_obsolete_data(connection, before, deleting, expected)
-            values = application_to_row(desired, found + 1)
             if row is None:
-                connection.execute(insert(t.application).values(values))
+                signed = signer_of(connection).sign(APPLICATIONS, application_to_row(desired, 1))
+                connection.execute(insert(t.application).values(signed))
             else:
-                connection.execute(update(t.application).where(t.application.c.name == desired.name).values(values))
+                _update_application(connection, desired._replace(version=found + 1), row)
             announce_changes(connection, Change("application", desired.name))
             return desired._replace(version=found + 1)
 
@@ -255,8 +261,8 @@ class ApplicationRepository(Repository):
         """
         with index_scan_transaction(self._database) as connection:
             # Lock the row. Otherwise, another server could finish the deletion and add new data, which would be deleted here.
-            row = connection.execute(select(t.application).where(t.application.c.name == name).with_for_update()).one_or_none()
-            application = None if row is None else application_from_row(row)
+            row = _read_application_row(connection, name, lock=True)
+            application = None if row is None else application_from_row(connection, row)
             if application is None or not application.deleting:
                 return None
             return delete_marked_data_batch(connection, application, after, self._batch_size)
@@ -271,14 +277,15 @@ class ApplicationRepository(Repository):
             read_environment(connection, lock=True)  # `put_config` locks this too, so no configuration is added meanwhile
             if resume and not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
-            application = self._get(connection, name)
+            row = _require_application_row(connection, name)
+            application = application_from_row(connection, row)
             if not with_data:
                 require_empty_application(name, _count_application_data(connection, name, ()).all)
             if has_more_data_rows_than(connection, name, self._batch_size):
-                _mark_data_for_deletion(connection, application, {ALL_DATA_MARKER})
+                _mark_data_for_deletion(connection, application, row, {ALL_DATA_MARKER})
                 return False
             _delete_application_data(connection, name)
-            connection.execute(delete(t.application).where(t.application.c.name == name))
+            delete_signed_rows(connection, APPLICATIONS, t.application.c.name == name)
             announce_changes(connection, Change("application", name))
             return True
 
@@ -294,17 +301,23 @@ class ApplicationRepository(Repository):
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
             return [ConfigEntry(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ()))) for r in rows]
 
-    def get_config(self, application: str, name: str) -> ConfigRecord:
-        """Read a configuration with its values, with a single request to the database. Raises ConfigNotFound."""
-        config, value = t.config.c, t.config_value.c
+    def get_config(self, application: str, name: str, *, to_replace: bool = False) -> ConfigRecord:
+        """Read a configuration with its values, with a single request to the database. Raises ConfigNotFound, and the errors of
+        `RowSigner.require`. With `to_replace`, a rejected configuration has no values instead.
+        """
+        config, value, signer = t.config.c, t.config_value.c, RowSigner(self._database.rights)
         rows = self._database.fetch_all(
-            select(config.version, config.updated_at, value.field, value.envelope)
+            select(t.config, value.field, value.envelope)
             .join_from(t.config, t.config_value, isouter=True)
             .where(config.application == application, config.name == name)
         )
         if not rows:
             raise _config_not_found_error(application, name)
         envelopes = {row.field: row.envelope for row in rows if row.field is not None}
+        if not to_replace:
+            signer.require(CONFIGS, rows[0]._mapping, envelopes)
+        elif signer.is_rejected(CONFIGS, rows[0]._mapping, envelopes):
+            envelopes = {}
         return ConfigRecord(application, name, rows[0].version, as_utc(rows[0].updated_at), envelopes)
 
     def put_config(self, desired: ConfigRecord, key_id: bytes, if_version: int) -> int:
@@ -325,11 +338,9 @@ class ApplicationRepository(Repository):
             found = 0 if row is None else row.version
             require_expected_version(f"configuration {desired.application}/{desired.name}", found, if_version)
             key = {"application": desired.application, "name": desired.name}
-            stamp: dict[str, int | datetime] = {"version": found + 1, "updated_at": desired.updated_at}
-            if row is None:
-                connection.execute(insert(t.config).values(**key, **stamp))
-            else:
-                connection.execute(update(t.config).where(condition).values(stamp))
+            new = key | {"version": found + 1, "updated_at": desired.updated_at}
+            signed = signer_of(connection).sign(CONFIGS, new, row._mapping if row is not None else None, desired.envelopes)
+            connection.execute((insert(t.config) if row is None else update(t.config).where(condition)).values(signed))
             connection.execute(
                 delete(t.config_value).where(
                     t.config_value.c.application == desired.application, t.config_value.c.name == desired.name
@@ -354,5 +365,6 @@ class ApplicationRepository(Repository):
                 delete(t.config_value).where(t.config_value.c.application == application, t.config_value.c.name == name)
             )
             connection.execute(delete(t.config).where(condition))
+            signer_of(connection).delete(CONFIGS, row._mapping)
             announce_changes(connection, Change("config", application, name))
             return int(row.version)

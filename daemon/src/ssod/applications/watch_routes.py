@@ -8,7 +8,7 @@ from ssod.api.routing import RouteGroup, route
 from ssod.core.access import Caller
 from ssod.core.limits import MAX_LONG_POLL_SECONDS
 from ssod.db.changes import Change
-from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
+from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, NoKeyring
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import applications as schemas
 from ssod.schemas.applications import ChangeKind
@@ -41,7 +41,7 @@ class WatchRoutes(ServiceBase, RouteGroup):
             QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
             WAIT_PARAMETER,
         ),
-        problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable),
+        problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable, NoKeyring),
         cancel_on_disconnect=True,
     )
     async def watch(self, request: Request) -> schemas.Watched:

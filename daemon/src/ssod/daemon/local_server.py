@@ -38,6 +38,7 @@ class LocalServer:
         authorizer = Authorizer(access, resources.database_executor, config.grants, audit, on_revocations_changed)
         state = ServerHaState(config.server.name, config.master.refresh_interval, since=clock.now())
         node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
+        node.rights.set_checked(config.check_rights)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
         ssod_certificates = SsodCertificates(node, disk)
         ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys, is_checked=config.check_rights)

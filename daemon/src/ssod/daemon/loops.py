@@ -15,7 +15,7 @@ from ssod.node.sealed_cache import SEALED_CACHE_WRITE_INTERVAL
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.system import log
 from ssod.system.memory import find_memory_problem
-from ssod.system.tasks import BackgroundLoop, repeat_every
+from ssod.system.tasks import BackgroundLoop, repeat_every, repeat_forever
 
 # Seconds between two checks whether this server must ask others for their ledgers.
 LEDGER_SYNC_INTERVAL = 1.0
@@ -36,10 +36,12 @@ RE_ENCRYPTION_RECOUNT_INTERVAL = 60.0
 SEALED_COPY_CHECK_INTERVAL = 15.0
 # Seconds between two checks whether keys can reach swap. Somebody may turn swap on while ssod runs.
 MEMORY_CHECK_INTERVAL = 5.0
+# Seconds between two searches for rows that no server has signed.
+RIGHTS_CHECK_INTERVAL = 15.0
 
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
-    ha, auto_takeover = server.context.ha, server.services.auto_takeover
+    ha, auto_takeover, rights = server.context.ha, server.services.auto_takeover, server.services.rights_monitor
 
     async def checkpoint_audit_log() -> None:
         await resources.checkpoint_audit_log()
@@ -57,6 +59,9 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(lambda: auto_takeover.check_interval, auto_takeover.check_master)
     yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
+    yield repeat_every(RIGHTS_CHECK_INTERVAL, rights.check_in_background)
+    yield repeat_forever(rights.handle_news)
+    yield repeat_forever(rights.follow_changes)
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
     yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)
 

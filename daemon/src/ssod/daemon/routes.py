@@ -11,7 +11,7 @@ from ssod.applications.routes import ApplicationRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.daemon.openapi_routes import OpenApiRoutes
 from ssod.daemon.wiring import Services
-from ssod.db.environment import ServerRepository
+from ssod.db.servers import ServerRepository
 from ssod.export.routes import ExportRoutes
 from ssod.failover.keyring_routes import PeerKeyringRoutes
 from ssod.failover.rollback_routes import RollbackRoutes
@@ -22,6 +22,7 @@ from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
+from ssod.rights.routes import RightsRoutes
 from ssod.rotation.routes import RotationRoutes
 from ssod.secret.routes import SecretRoutes
 from ssod.servers.revocation_routes import RevocationRoutes
@@ -46,7 +47,9 @@ class RouteTables(NamedTuple):
 
 def create_routes(context: ServiceContext, services: Services, identity: Callable[[], TlsIdentity]) -> RouteTables:
     """`identity` returns this server's present certificate."""
-    reporter = StatusReporter(context, services.eligibility, services.pauses, identity, services.auto_takeover.refresh_state)
+    reporter = StatusReporter(
+        context, services.eligibility, services.pauses, identity, services.auto_takeover.refresh_state, services.rights_monitor
+    )
     page = StatusPageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [
         *StatusRoutes(context, reporter, services.encryption, services.eligibility, services.metrics).routes(),
@@ -55,6 +58,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *ApplicationRoutes(services.applications).routes(),
         *ConfigRoutes(context, services.configs).routes(),
         *RoleRoutes(services.roles, services.sso).routes(),
+        *RightsRoutes(services.adoption).routes(),
         *UnitCredentialRoutes(services.unit_credentials).routes(),
         *MappingRoutes(services.mappings, services.credentials, services.tickets).routes(),
         *WatchRoutes(context).routes(),

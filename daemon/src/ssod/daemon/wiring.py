@@ -29,6 +29,9 @@ from ssod.mappings.service import MappingService
 from ssod.mappings.ticket_repository import TicketRepository
 from ssod.mappings.tickets import TicketService
 from ssod.node.context import ServiceContext
+from ssod.rights.adoption import AdoptionService
+from ssod.rights.monitor import RightsMonitor
+from ssod.rights.repository import RightsRepository
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
 from ssod.rotation.service import ReEncryptor, RotationService
@@ -59,6 +62,8 @@ class Services:
         self.metrics = Metrics(context.node, certificate_expires, self.re_encryption_counter)
         self.roles = RoleService(access, context.authorizer, context.executor)
         self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
+        rights = RightsRepository(database)
+        self.rights_monitor, self.adoption = RightsMonitor(context, rights), AdoptionService(context, rights)
         self.revocations = RevocationService(context, CertificateRepository(database))
 
         self.encryption = EncryptionService(context, self.metrics.count_crypto_operations)
@@ -76,7 +81,7 @@ class Services:
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
-        self.repair = RollbackRepairService(context, self.mastership, RollbackRepairRepository(database))
+        self.repair = RollbackRepairService(context, self.mastership, RollbackRepairRepository(database), rights)
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)
         self.pauses = TakeoverService(context, takeovers)

@@ -15,6 +15,8 @@ from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.connections import DbConnectionRegistry
 from ssod.db.engine import DB_START_TIME_INFO_KEY, skip_connection_ping
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
+from ssod.db.signing.signer import RowSigner
+from ssod.db.signing.state import RightsState, StandaloneHost
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 
 
@@ -115,12 +117,17 @@ class Database:
             engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
         )
         self.read_only = False
+        self.rights = RightsState(StandaloneHost())
         self._subscribers: list[Callable[[TransactionChanges], object]] = []
         self._connections = DbConnectionRegistry()
         self._lost_at: float | None = None
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
+
+    def use_rights(self, rights: RightsState) -> None:
+        """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
+        self.rights = rights
 
     def subscribe_to_commits(self, subscriber: Callable[[TransactionChanges], object]) -> None:
         """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
@@ -161,14 +168,16 @@ class Database:
     def transaction_on(self, engine: Engine) -> Iterator[Connection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
-            announced = TransactionChanges()
+            announced, signer = TransactionChanges(), RowSigner(self.rights)
             try:
                 with engine.begin() as connection:
                     pending = collect_announced_changes(connection)
+                    signer.attach(connection)
                     yield connection
                     announced = pending  # the commit can succeed even if its answer is lost, so pass on the changes
                     if self.dialect_name == "postgresql":
                         self._on_transaction_success(connection.connection.dbapi_connection)
+                signer.commit()
             finally:
                 if announced.changes:
                     for subscriber in self._subscribers:

@@ -1,5 +1,5 @@
-"""Reads and writes the environment and its servers in the SSO database. Before a master changes something, this code checks that
-the server is still the master.
+"""Reads and writes the environment in the SSO database. Before a master changes something, this code checks that the server is
+still the master.
 
 Each method that writes is one transaction. Methods block, so call them outside the event loop. If the database cannot be reached,
 they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
@@ -7,7 +7,6 @@ they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
 
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
-from datetime import datetime
 from typing import Any
 
 from sqlalchemy import (
@@ -28,11 +27,12 @@ from sqlalchemy import (
     update,
 )
 
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lease import DaemonInstance, MasterLeaseHolder, RivalMasterInstance
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
-from ssod.db.clock import SQL_NOW_SECONDS, SQL_NOW_TIMESTAMP, as_utc, read_database_clock
+from ssod.db.clock import SQL_NOW_SECONDS, as_utc, read_database_clock
 from ssod.db.database import Database, Repository, TableLocked
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import (
@@ -43,10 +43,12 @@ from ssod.db.records import (
     MasterKeyRecord,
     NextKey,
     ServerRecord,
-    ServerReport,
 )
-from ssod.db.revocations import revoke_certificates
-from ssod.errors import MasterSecretExists, NotMaster, ServerIsMaster, ServerNotFound, StaleEpoch
+from ssod.db.revocations import sign_revocations
+from ssod.db.signing.rows import sign_rows_as_they_are
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import SERVERS, SSO_SWITCH
+from ssod.errors import MasterSecretExists, NotMaster, StaleEpoch
 
 # Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
 # reports about themselves.
@@ -153,7 +155,9 @@ def require_master_of_epoch(environment: Environment, server: str, epoch: int) -
         raise StaleEpoch(epoch, environment.epoch, environment.master)
 
 
-def _server_from_row(row: Any) -> ServerRecord:
+def server_from_row(connection: Connection, row: Any) -> ServerRecord:
+    signer = signer_of(connection)
+    verdict = signer.report(SERVERS, row._mapping, signer.inspect(SERVERS, row._mapping))
     return ServerRecord(
         row.name,
         row.address,
@@ -167,11 +171,12 @@ def _server_from_row(row: Any) -> ServerRecord:
         row.audit_sequence,
         row.audit_head,
         as_utc(row.enrolled_at),
+        None if verdict.cause == "unchecked" else verdict.grants,
     )
 
 
 def read_servers(connection: Connection) -> tuple[ServerRecord, ...]:
-    return tuple(_server_from_row(row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
+    return tuple(server_from_row(connection, row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
 
 
 def _lease_holder_columns(connection: Connection, instance: DaemonInstance, epoch: int, at: float | None) -> dict[str, Any]:
@@ -219,7 +224,8 @@ class EnvironmentRepository(Repository):
             with self._database.read_only_connection() as connection:
                 clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
-                return EnvironmentSnapshot(environment, stored, tuple(map(_server_from_row, rows)), rows[0].clock if rows else None)
+                servers = tuple(server_from_row(connection, row) for row in rows)
+                return EnvironmentSnapshot(environment, stored, servers, rows[0].clock if rows else None)
         except TableLocked:
             return EnvironmentSnapshot(environment, stored, None)
 
@@ -326,13 +332,19 @@ class EnvironmentRepository(Repository):
             announce_changes(connection, ENVIRONMENT_CHANGE)
             return epoch + 1
 
-    def add_first_secret(self, server: str, epoch: int, key: MasterKeyRecord) -> None:
-        """Make `key` the current secret of an environment that has none yet. Raises MasterSecretExists, StaleEpoch."""
+    def add_first_secret(self, server: str, epoch: int, key: MasterKeyRecord, keyring: Keyring | None = None) -> None:
+        """Make `key` the current secret of an environment that has none yet. `keyring` signs the enrolments, because nobody could
+        before. Raises MasterSecretExists, StaleEpoch.
+        """
         with master_transaction(self._database, server, epoch) as (connection, environment):
             if environment.current_key_id is not None:
                 raise MasterSecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
             connection.execute(insert(t.master_key).values(key._asdict()))
             connection.execute(update(t.environment).values(current_key_id=key.key_id))
+            signer_of(connection).use_keyring(keyring)
+            for table in (SSO_SWITCH, SERVERS):
+                sign_rows_as_they_are(connection, table, connection.execute(select(table.table)).mappings().all())
+            sign_revocations(connection, true())
 
     def record_backup(self, server: str, epoch: int, record: BackupRecord, held: Collection[bytes] = ()) -> None:
         """Record a verified backup of the secret that `record` names. `held` has the key ids of all secrets in the backup. If the
@@ -350,43 +362,3 @@ class EnvironmentRepository(Repository):
 def save_backup_record(connection: Connection, record: BackupRecord) -> None:
     connection.execute(delete(t.backup).where(t.backup.c.sha256 == record.sha256))
     connection.execute(insert(t.backup).values(record._asdict()))
-
-
-class ServerRepository(Repository):
-    def all(self) -> tuple[ServerRecord, ...]:
-        with self._database.read_only_connection() as connection:
-            return read_servers(connection)
-
-    def enrol(self, name: str, address: str, may_become_master: bool, now: datetime) -> ServerRecord:
-        """Enrol a server, or change its address and whether it may become the master."""
-        values = {"address": address, "may_become_master": may_become_master}
-        with self._database.transaction() as connection:
-            # Lock the environment before the server's row, as `remove` does. Otherwise, this transaction would lock the server's
-            # row first, and then the environment, which a trigger changes. Then it and `remove` could wait for each other.
-            read_environment(connection, lock=True)
-            changed = connection.execute(update(t.server).where(t.server.c.name == name).values(values)).rowcount
-            if changed == 0:
-                connection.execute(insert(t.server).values(name=name, enrolled_at=now, **values))
-            announce_changes(connection, ENVIRONMENT_CHANGE)
-            return _server_from_row(connection.execute(select(t.server).where(t.server.c.name == name)).one())
-
-    def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
-        """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""
-        with self._database.transaction() as connection:
-            if read_environment(connection, lock=True).master == name:
-                raise ServerIsMaster(f"{name} is the master", next_step="make another server the master first")
-            if connection.execute(delete(t.server).where(t.server.c.name == name)).rowcount == 0:
-                raise ServerNotFound(f"server {name} is not enrolled")
-            revoke_certificates(connection, name, now)
-            put_ledger_records(connection, records or {})
-            announce_changes(connection, ENVIRONMENT_CHANGE)
-
-    def store_report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:
-        """Store what an enrolled server reports about itself. If the server is not enrolled, ignore the report.
-
-        `now` is by the database's clock.
-        """
-        values = {key: value for key, value in report._asdict().items() if value is not None or not key.startswith("audit_")}
-        with self._database.transaction() as connection:
-            seen = now if now is not None else SQL_NOW_TIMESTAMP[connection.dialect.name]
-            connection.execute(update(t.server).where(t.server.c.name == name).values(last_seen=seen, **values))

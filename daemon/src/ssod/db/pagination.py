@@ -1,6 +1,6 @@
 """Reads a large table in parts, in the order of its primary key."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby
 from typing import Any
@@ -48,6 +48,18 @@ def read_rows_after_key(
     if after is not None:
         statement = statement.where(tuple_(*columns) > tuple_(*after))
     return [(tuple(getattr(row, name) for name in names), row) for row in connection.execute(statement)]
+
+
+def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key]) -> Iterator[Any]:
+    """The rows whose primary keys begin with these two parts. SQLite cannot use an index to search for pairs, so use one query for
+    each first part.
+    """
+    first, second, *_ = table.primary_key.columns
+    groups: dict[str, list[str]] = {}
+    for key in keys:
+        groups.setdefault(key[0], []).append(key[1])
+    for value, others in groups.items():
+        yield from connection.execute(select(table).where(first == value, second.in_(others)))
 
 
 def attach_field_values(

@@ -7,6 +7,7 @@ from typing import NamedTuple, TypeVar
 
 from ssod.core.ha.lease import MasterLeaseHolder, RivalMasterInstance
 from ssod.core.ha.ledger import Ledger, LedgerRecord
+from ssod.core.rights import Cause
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 T = TypeVar("T")
@@ -92,6 +93,8 @@ class ServerReport(NamedTuple):
 
 
 class ServerRecord(NamedTuple):
+    """`is_signed` is None if this server lacks the secret to check the signature."""
+
     name: str
     address: str
     may_become_master: bool
@@ -104,6 +107,7 @@ class ServerRecord(NamedTuple):
     audit_sequence: int | None = None
     audit_head: str | None = None
     enrolled_at: datetime | None = None
+    is_signed: bool | None = None
 
 
 class Certificate(NamedTuple):
@@ -152,7 +156,7 @@ ALL_DATA_MARKER = ""
 
 class Application(NamedTuple):
     """`deleting` has the names of fields whose values are being deleted, or ALL_DATA_MARKER. Nobody can read these values any
-    more.
+    more. If the stored row has rights that do not count, they are left out here, and `rejected` says why.
     """
 
     name: str
@@ -166,6 +170,7 @@ class Application(NamedTuple):
     type: ApplicationType = ApplicationType.CONFIG_STORE
     flags: Flags = Flags()
     deleting: tuple[str, ...] = ()
+    rejected: Cause | None = None
 
     @property
     def visible_to_callers(self) -> Application | None:
@@ -198,13 +203,15 @@ class ApplicationUsage(NamedTuple):
 class AccessPolicy(NamedTuple):
     """The data for decisions about access. `members` has the principals of each environment-wide role, by the name of the role.
 
-    `disabled_at` is when SSO was disabled, or None if it is enabled.
+    `disabled_at` is when SSO was disabled, or None if it is enabled. `unchecked_members` are those whose signatures this server
+    cannot check.
     """
 
     applications: tuple[Application, ...]
     members: dict[str, frozenset[str]]
     disabled_at: datetime | None
     revoked: tuple[Revocation, ...] = ()
+    unchecked_members: dict[str, frozenset[str]] = {}  # noqa: RUF012  never modified
 
 
 class UnitCredential(NamedTuple):

@@ -2,11 +2,13 @@
 
 from datetime import datetime
 
-from sqlalchemy import Connection, delete, select, update
+from sqlalchemy import ColumnElement, Connection, delete, select, update
 
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import cap_at_database_time
+from ssod.db.signing.rows import sign_rows_as_they_are
+from ssod.db.signing.tables import REVOCATIONS
 
 _CERTIFICATE_COLUMNS = t.certificate.c
 
@@ -20,7 +22,13 @@ def revoke_certificates(connection: Connection, name: str, now: datetime) -> Non
         .where(_CERTIFICATE_COLUMNS.key.in_(keys), _CERTIFICATE_COLUMNS.revoked_at.is_(None))
         .values(revoked_at=now)
     )
+    sign_revocations(connection, _CERTIFICATE_COLUMNS.key.in_(keys))
     announce_changes(connection, Change("certificate", name=name))
+
+
+def sign_revocations(connection: Connection, condition: ColumnElement[bool]) -> None:
+    revoked = select(t.certificate).where(condition, _CERTIFICATE_COLUMNS.revoked_at.is_not(None))
+    sign_rows_as_they_are(connection, REVOCATIONS, connection.execute(revoked).mappings().all())
 
 
 def delete_expired_certificates(connection: Connection, now: datetime) -> None:

@@ -20,8 +20,9 @@ from sqlalchemy import (
 )
 
 # The revision that this version of ssod uses: the newest file in migrations/versions.
-REVISION = "0011"
+REVISION = "0012"
 
+# db/signing/tables.py says what the column `signature` of a table covers.
 metadata = MetaData()
 
 environment = Table(
@@ -55,6 +56,7 @@ environment = Table(
     Column("rival", String(253)),
     Column("rival_at", Double),
     Column("rival_from", String(64)),
+    Column("signature", LargeBinary),
 )
 
 # One row for each master secret. The secret itself is never stored here, only its key id and a canary: a known text that is
@@ -112,6 +114,7 @@ server = Table(
     # somebody has removed lines.
     Column("audit_sequence", BigInteger),
     Column("audit_head", String(64)),
+    Column("signature", LargeBinary),
 )
 
 # The certificates that enrolled servers use, by the SHA-256 of their public key and their serial number, both in hex. Revoked
@@ -124,6 +127,7 @@ certificate = Table(
     Column("name", String(253), nullable=False, index=True),
     Column("expires_at", DateTime(timezone=True), nullable=False),
     Column("revoked_at", DateTime(timezone=True)),
+    Column("signature", LargeBinary),
 )
 
 # Decisions that a restore must not undo, and that only a server with the keyring can make: core/ha/ledger.py describes the columns.
@@ -142,6 +146,7 @@ role_member = Table(
     metadata,
     Column("role", String(40), primary_key=True),
     Column("principal", String(300), primary_key=True),
+    Column("signature", LargeBinary),
 )
 
 application = Table(
@@ -157,6 +162,7 @@ application = Table(
     Column("version", Integer, nullable=False),
     Column("type", String(20), nullable=False),
     Column("flags", JSON, nullable=False),
+    Column("signature", LargeBinary),
 )
 
 config = Table(
@@ -166,6 +172,7 @@ config = Table(
     Column("name", String(256), primary_key=True),
     Column("version", Integer, nullable=False),
     Column("updated_at", DateTime(timezone=True), nullable=False),
+    Column("signature", LargeBinary),
 )
 
 config_value = Table(
@@ -193,6 +200,7 @@ mapping = Table(
     Column("disabled_by_administrator", Boolean, nullable=False),
     Column("version", Integer, nullable=False),
     Column("updated_at", DateTime(timezone=True), nullable=False),
+    Column("signature", LargeBinary),
     UniqueConstraint("exclusive_id", "application"),
 )
 
@@ -223,6 +231,7 @@ unit_credential = Table(
     Column("application", String(128), ForeignKey("application.name"), nullable=False, index=True),
     Column("config", String(256), nullable=False),
     Column("field", String(128), nullable=False),
+    Column("signature", LargeBinary),
 )
 
 # The events that were sent to people. `subject` is the server that an event is about, or "" for the whole environment. Times are by

@@ -1,17 +1,23 @@
-"""Reads everything that belongs to applications and roles, page by page, for an export. Values stay encrypted."""
+"""Reads everything that belongs to applications and roles, page by page, for an export. Values stay encrypted.
+
+An import signs what it gets. So an export never has a row that this server rejects.
+"""
 
 from collections.abc import Callable, Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from sqlalchemy import Connection, Table
+from sqlalchemy import Connection
 
 from ssod.access.repository import read_role_members
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, read_applications
 from ssod.db.database import Repository
-from ssod.db.pagination import Key, attach_field_values, index_scan_transaction, read_rows_after_key
-from ssod.db.records import UnitCredential
+from ssod.db.pagination import Key, index_scan_transaction, read_rows_after_key
+from ssod.db.signing.rows import inspect_rows
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, Columns, SignedTable
 from ssod.export.import_repository import StoreRows, application_mapping_from_row, config_from_row
+from ssod.unit_credentials.repository import valid_grants
 
 # A page ends when its encrypted values have more than this size (bytes).
 MAX_EXPORT_PAGE_BYTES = 2 << 20
@@ -28,13 +34,13 @@ class ExportCursor(NamedTuple):
 # key, and the size of the encrypted values.
 _ExportSectionReader = Callable[[Connection, StoreRows, Key | None, int], Iterator[tuple[Key, int]]]
 
-_CONFIG_KEY_COLUMNS, _MAPPING_KEY_COLUMNS = ("application", "name"), ("application", "principal")
-
 
 def _export_applications(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
     for key, row in read_rows_after_key(connection, t.application, ("name",), after, limit):
-        application = application_from_row(row).visible_to_callers
+        application = application_from_row(connection, row).visible_to_callers
         if application is not None:
+            if application.rejected is not None:
+                raise signer_of(connection).refusal(APPLICATIONS.row_id(row._mapping), application.rejected)
             rows.applications.append(application)
         yield key, 0
 
@@ -47,38 +53,39 @@ def _export_roles(connection: Connection, rows: StoreRows, after: Key | None, li
 
 
 def _live_rows_with_values(
-    connection: Connection, tables: tuple[Table, Table], names: tuple[str, str], after: Key | None, limit: int
-) -> Iterator[tuple[Key, Any, dict[str, Any]]]:
+    connection: Connection, table: SignedTable, after: Key | None, limit: int
+) -> Iterator[tuple[Key, Columns | None, dict[str, bytes]]]:
     """For each row, yield its key, the row, and its values by field. If a row is being deleted, yield None in place of the row."""
-    owners = read_rows_after_key(connection, tables[0], names, after, limit)
+    signer, owners = signer_of(connection), read_rows_after_key(connection, table.table, table.key_columns, after, limit)
     applications = {each.name: each.visible_to_callers for each in read_applications(connection, {key[0] for key, _ in owners})}
-    for key, row, values in attach_field_values(connection, owners, tables[1], names):
-        application = applications.get(key[0])
-        yield (key, row, application.omit_deleting_fields(values)) if application else (key, None, {})
+    for row, values, verdict in inspect_rows(connection, table, owners):
+        row_id = table.row_id(row)
+        if (application := applications.get(row_id.key[0])) is None:
+            yield row_id.key, None, {}
+        elif signer.is_checked and (cause := signer.report(table, row, verdict).cause) is not None:
+            raise signer.refusal(row_id, cause)
+        else:
+            yield row_id.key, row, application.omit_deleting_fields(dict(values))
 
 
 def _export_configs(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
-    for key, row, values in _live_rows_with_values(connection, (t.config, t.config_value), _CONFIG_KEY_COLUMNS, after, limit):
+    for key, row, values in _live_rows_with_values(connection, CONFIGS, after, limit):
         if row is not None:
             rows.configs.append(config_from_row(row, values))
-        yield key, _total_envelope_bytes(values)
+        yield key, sum(map(len, values.values()))
 
 
 def _export_mappings(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
-    for key, row, values in _live_rows_with_values(connection, (t.mapping, t.mapping_value), _MAPPING_KEY_COLUMNS, after, limit):
+    for key, row, values in _live_rows_with_values(connection, MAPPINGS, after, limit):
         if row is not None:
             rows.mappings.append(application_mapping_from_row(row, values))
-        yield key, _total_envelope_bytes(values)
+        yield key, sum(map(len, values.values()))
 
 
 def _export_unit_credentials(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
     for key, row in read_rows_after_key(connection, t.unit_credential, ("unit", "credential"), after, limit):
-        rows.unit_credentials.append(UnitCredential._make(row))
+        rows.unit_credentials.extend(valid_grants(connection, [row]))
         yield key, 0
-
-
-def _total_envelope_bytes(values: dict[str, Any]) -> int:
-    return sum(len(value.envelope) for value in values.values())
 
 
 # The sections of an export. An entry refers only to entries in earlier sections, so an import can use the same order.

@@ -1,4 +1,4 @@
-"""Exports everything that belongs to applications and roles. Values stay encrypted, so this needs no keyring."""
+"""Exports everything that belongs to applications and roles. Values stay encrypted."""
 
 import msgspec
 

@@ -1,5 +1,5 @@
-"""Adds the rows of an import to the SSO database, and finds existing rows with the same names. Values are stored encrypted, and
-nothing here decrypts them.
+"""Adds the rows of an import to the SSO database, and finds existing rows with the same names. Values go in and out
+encrypted.
 """
 
 from __future__ import annotations
@@ -12,17 +12,21 @@ from sqlalchemy import Connection, Table, insert, select
 
 from ssod.access.repository import read_role_members
 from ssod.applications.repository import application_to_row, lock_and_require_current_key
+from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
 from ssod.core.mappings import requires_unique_external_ids
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
-from ssod.db.pagination import Key, index_scan_transaction
+from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row
 from ssod.schemas.applications import ApplicationType
+from ssod.unit_credentials.repository import grant_from_row
 
 
 class MappingWithApplication(NamedTuple):
@@ -53,44 +57,22 @@ class StoreRows(NamedTuple):
         return names
 
 
-def _read_rows_by_primary_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> Iterator[Any]:
-    """The rows with these keys, which have two parts. SQLite cannot use an index to search for pairs, so use one query for each
-    first part.
-    """
-    first, second = (table.c[name] for name in names)
-    groups: dict[str, list[str]] = {}
-    for key in keys:
-        groups.setdefault(key[0], []).append(key[1])
-    for value, others in groups.items():
-        yield from connection.execute(select(table).where(first == value, second.in_(others)))
-
-
 def _read_field_values_by_owner(
     connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]
-) -> dict[Key, dict[str, Any]]:
-    values: dict[Key, dict[str, Any]] = {}
-    for row in _read_rows_by_primary_keys(connection, table, names, keys):
-        values.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row
+) -> dict[Key, dict[str, bytes]]:
+    values: dict[Key, dict[str, bytes]] = {}
+    for row in read_rows_by_keys(connection, table, keys):
+        values.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row.envelope
     return values
 
 
-_CONFIG_KEY_COLUMNS, _MAPPING_KEY_COLUMNS, _UNIT_GRANT_KEY_COLUMNS = (
-    ("application", "name"),
-    ("application", "principal"),
-    ("unit", "credential"),
-)
+def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
+    return ConfigRecord(row["application"], row["name"], row["version"], as_utc(row["updated_at"]), envelopes)
 
 
-def config_from_row(row: Any, values: dict[str, Any]) -> ConfigRecord:
-    envelopes = {field: value.envelope for field, value in values.items()}
-    return ConfigRecord(row.application, row.name, row.version, as_utc(row.updated_at), envelopes)
-
-
-def application_mapping_from_row(row: Any, values: dict[str, Any]) -> MappingWithApplication:
-    mapping = mapping_from_row(row, {field: value.key_id for field, value in values.items()})
-    return MappingWithApplication(
-        row.application, EncryptedMapping(mapping, {field: value.envelope for field, value in values.items()})
-    )
+def application_mapping_from_row(row: Columns, envelopes: dict[str, bytes]) -> MappingWithApplication:
+    mapping = mapping_from_row(row, {field: each[1:ENVELOPE_HEADER_BYTES] for field, each in envelopes.items()})
+    return MappingWithApplication(row["application"], EncryptedMapping(mapping, envelopes))
 
 
 class ImportRepository(Repository):
@@ -100,23 +82,20 @@ class ImportRepository(Repository):
         mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in imported.mappings]
         units = [(unit.unit, unit.credential) for unit in imported.unit_credentials]
         with index_scan_transaction(self._database) as connection:
-            config_values = _read_field_values_by_owner(connection, t.config_value, _CONFIG_KEY_COLUMNS, configs)
-            mapping_values = _read_field_values_by_owner(connection, t.mapping_value, _MAPPING_KEY_COLUMNS, mappings)
+            config_values = _read_field_values_by_owner(connection, t.config_value, CONFIGS.key_columns, configs)
+            mapping_values = _read_field_values_by_owner(connection, t.mapping_value, MAPPINGS.key_columns, mappings)
             return StoreRows(
                 read_applications(connection, imported.application_names()),
                 read_role_members(connection),
                 [
-                    config_from_row(row, config_values.get((row.application, row.name), {}))
-                    for row in _read_rows_by_primary_keys(connection, t.config, _CONFIG_KEY_COLUMNS, configs)
+                    config_from_row(row._mapping, config_values.get((row.application, row.name), {}))
+                    for row in read_rows_by_keys(connection, t.config, configs)
                 ],
                 [
-                    application_mapping_from_row(row, mapping_values.get((row.application, row.principal), {}))
-                    for row in _read_rows_by_primary_keys(connection, t.mapping, _MAPPING_KEY_COLUMNS, mappings)
+                    application_mapping_from_row(row._mapping, mapping_values.get((row.application, row.principal), {}))
+                    for row in read_rows_by_keys(connection, t.mapping, mappings)
                 ],
-                [
-                    UnitCredential(*row)
-                    for row in _read_rows_by_primary_keys(connection, t.unit_credential, _UNIT_GRANT_KEY_COLUMNS, units)
-                ],
+                [grant_from_row(row) for row in read_rows_by_keys(connection, t.unit_credential, units)],
             )
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
@@ -141,18 +120,18 @@ class ImportRepository(Repository):
         VersionConflict if a row with the same name exists now, or if an application has changed.
         """
         with self._database.transaction() as connection:
+            signer_of(connection).require_keyring()
+            signer_of(connection).skip_unseen()
             lock_and_require_current_key(connection, key_id)
             applications = read_applications(connection, rows.application_names())
             _require_applications_unchanged(rows, applications, checked_applications)
             types = {application.name: application.type for application in (*applications, *rows.applications)}
-            _insert_rows_if_any(
-                connection, t.application, [application_to_row(application, 1) for application in rows.applications]
-            )
+            _insert_signed(connection, APPLICATIONS, [application_to_row(application, 1) for application in rows.applications])
             members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
-            _insert_rows_if_any(connection, t.role_member, members)
+            _insert_signed(connection, ROLE_MEMBERS, members)
             _insert_configs(connection, rows.configs, key_id, now)
             _insert_mappings(connection, rows.mappings, key_id, now, types)
-            _insert_rows_if_any(connection, t.unit_credential, [unit._asdict() for unit in rows.unit_credentials])
+            _insert_signed(connection, UNIT_GRANTS, [unit._asdict() for unit in rows.unit_credentials])
             announce_changes(connection, *_import_change_events(rows))
 
 
@@ -179,8 +158,16 @@ def _insert_rows_if_any(connection: Connection, table: Table, values: list[dict[
         connection.execute(insert(table), values)
 
 
+def _insert_signed(connection: Connection, table: SignedTable, rows: list[dict[str, Any]]) -> None:
+    _insert_rows_if_any(connection, table.table, [signer_of(connection).sign(table, row) for row in rows])
+
+
 def _insert_configs(connection: Connection, configs: Sequence[ConfigRecord], key_id: bytes | None, now: datetime) -> None:
-    rows = [{"application": c.application, "name": c.name, "version": 1, "updated_at": now} for c in configs]
+    sign = signer_of(connection).sign
+    rows = [
+        sign(CONFIGS, {"application": c.application, "name": c.name, "version": 1, "updated_at": now}, None, c.envelopes)
+        for c in configs
+    ]
     values = [
         {"application": c.application, "name": c.name, "field": field, "key_id": key_id, "envelope": envelope}
         for c in configs
@@ -198,7 +185,11 @@ def _insert_mappings(
     types: dict[str, ApplicationType],
 ) -> None:
     rows = [
-        mapping_to_row(application, sealed.mapping, 1, now, exclusive=requires_unique_external_ids(types[application]))
+        signer_of(connection).sign(
+            MAPPINGS,
+            mapping_to_row(application, sealed.mapping, 1, now, exclusive=requires_unique_external_ids(types[application])),
+            values=sealed.envelopes,
+        )
         for application, sealed in mappings
     ]
     values = [

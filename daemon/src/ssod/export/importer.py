@@ -12,12 +12,12 @@ from functools import partial
 
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import PlaceOfField
-from ssod.applications.configs import config_place
 from ssod.applications.encryption import EncryptionService
 from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.mappings import requires_unique_external_ids
 from ssod.db.records import Application
 from ssod.db.records import Mapping as MappingRecord
@@ -33,7 +33,6 @@ from ssod.export.rows import (
     store_row_labels,
     unit_credential_label,
 )
-from ssod.mappings.service import credential_place
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.export import Counts, Imported
 

@@ -4,7 +4,7 @@ from ssod.api.app import Request
 from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
-from ssod.errors import ImportRefused, InvalidValue
+from ssod.errors import ImportRefused, InvalidValue, RowNotTrusted
 from ssod.export.document import Store, StorePage
 from ssod.export.exporter import StoreExporter
 from ssod.export.importer import StoreImporter
@@ -24,7 +24,7 @@ class ExportRoutes(RouteGroup):
         "Export a page of the store, with ciphertexts in place of values",
         "export store",
         query=(EXPORT_CURSOR_PARAMETER,),
-        problems=(InvalidValue,),
+        problems=(InvalidValue, RowNotTrusted),
     )
     async def export(self, request: Request) -> StorePage:
         return await self._exporter.export_page(request.call, request.query.get("after"))

@@ -315,7 +315,7 @@ class MastershipService(ServiceBase):
         deadline, ledger = node.clock.monotonic() + wait, node.ledger
         while True:
             node.require_master()
-            if peer not in self._node.view.enrolled:
+            if peer not in node.view.enrolled or (node.keyring is not None and not node.view.may_get_keyring(peer)):
                 raise NotEnrolled(f"{peer} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
             keyring = node.keyring
             current = keyring.etag if keyring is not None else None

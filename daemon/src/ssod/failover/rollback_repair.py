@@ -12,6 +12,7 @@ from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
 from ssod.node.context import ServiceBase, ServiceContext
+from ssod.rights.repository import RightsRepository
 
 # How long to wait until the other servers have read the repaired database (seconds).
 REPAIR_NOTICE_TIMEOUT = 2.0
@@ -48,12 +49,15 @@ def plan_rollback_repair(
 
 
 class RollbackRepairService(ServiceBase):
-    def __init__(self, context: ServiceContext, mastership: MastershipService, repository: RollbackRepairRepository) -> None:
+    def __init__(
+        self, context: ServiceContext, mastership: MastershipService, repository: RollbackRepairRepository, rights: RightsRepository
+    ) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._notifier = context.ha.notifier
         self._mastership = mastership
         self._repository = repository
+        self._rights = rights
 
     async def repair(self, call: Call, *, dry_run: bool) -> RollbackRepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
@@ -70,10 +74,9 @@ class RollbackRepairService(ServiceBase):
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable:
             node.require_master()
-        if not dry_run:
-            await self._write_back_losses(permit)
+        rows = await self._write_back(permit, dry_run=dry_run)
         lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
-        repaired = [each for each in repairable if each not in lost]
+        repaired = [*(each for each in repairable if each not in lost), *rows]
         return RollbackRepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
 
     async def activate_and_repair(
@@ -85,23 +88,44 @@ class RollbackRepairService(ServiceBase):
         if changed and self._node.settings.mandate.managed_by == "cluster":
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.view.rollback.repairable_losses(self._node.keyring)
-        if not dry_run:
-            await self._write_back_losses(permit)
+        if repairable and not dry_run:
+            await self._write_back(permit, dry_run=False)
         return changed or bool(repairable), replies
 
-    async def _write_back_losses(self, permit: Permit) -> None:
-        """Write back what can be repaired, if anything."""
+    async def _write_back(self, permit: Permit, *, dry_run: bool) -> list[str]:
+        """Repair the environment and the rights. Returns a phrase for each repaired row."""
         node = self._node
-        if not node.view.rollback.repairable_losses(node.keyring):
-            return
+        has_losses = bool(node.view.rollback.repairable_losses(node.keyring))
+        if has_losses and not dry_run:
+            await self._write_back_losses(permit)
+        has_rights = node.rights.is_checked and node.keyring is not None
+        rows = await self._repair_rights(permit, dry_run=dry_run) if has_rights else []
+        if (has_losses or has_rights) and not dry_run:
+            await self._authorizer.reload()
+            await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
+        return rows
+
+    async def _repair_rights(self, permit: Permit, *, dry_run: bool) -> list[str]:
+        """Remove the withdrawn rights from the rows, and make all servers accept older rows. Another server may have seen a newer
+        one, so do this even if this server has noticed nothing.
+        """
+        node = self._node
+        older = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
+        if not dry_run:
+            permit.audit("repair rights")
+        withdrawn = await self._executor(self._rights.repair, node.clock.now().utc, dry_run=dry_run)
+        if not dry_run:
+            await self._ledger_sync.publish(Ledger(node.ledger.environment, repairs=node.ledger.repairs + 1))
+        return [*(f"the withdrawal of rights in {row}" for row in withdrawn), *(f"{row} as the current version" for row in older)]
+
+    async def _write_back_losses(self, permit: Permit) -> None:
+        node = self._node
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
         plan = plan_rollback_repair(node.ledger, keyring, environment, self._random, now)
         permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
-        await self._authorizer.reload([])
-        await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
 
     async def _read_environment(self) -> Environment:
         environment = await self._node_sync.sync_and_wait()

@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 import msgspec
-from sqlalchemy import Connection, delete, exists, insert, select, update
+from sqlalchemy import ColumnElement, Connection, delete, exists, insert, select, update
 
 from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancel_revocation_record, server_removal_record
 from ssod.db import schema as t
@@ -14,7 +14,9 @@ from ssod.db.database import Repository
 from ssod.db.environment import master_transaction, read_servers, save_backup_record
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
-from ssod.db.revocations import revoke_certificates
+from ssod.db.revocations import revoke_certificates, sign_revocations
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, delete_master_key_rows
 
 _CERTIFICATE_COLUMNS = t.certificate.c
@@ -22,7 +24,7 @@ _CERTIFICATE_COLUMNS = t.certificate.c
 
 class RollbackRepairPlan(NamedTuple):
     """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
-    `pruned` are deleted, unless a value needs them.
+    `pruned` are deleted, unless a value or a signature needs them.
     """
 
     keys: Sequence[MasterKeyRecord]
@@ -65,19 +67,25 @@ def _restore_master_key_rows(
 
 
 def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
-    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in ENCRYPTED_VALUE_TABLES.values())
+    columns: list[ColumnElement[bytes]] = [table.c.key_id for table, _ in ENCRYPTED_VALUE_TABLES.values()]
+    if signer_of(connection).is_checked:
+        columns += [table.signing_key_id for table in SIGNED_TABLES.values()]
+    return any(connection.scalar(select(exists().where(each == key_id))) for each in columns)
 
 
 def _replay_revocations(connection: Connection, environment: Environment, plan: RollbackRepairPlan) -> None:
     for each in read_ledger(connection, environment).ledger.revocations:
         if cancel_revocation_record(each) in plan.records:
-            connection.execute(update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None))
+            connection.execute(
+                update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None, signature=None)
+            )
     for each in plan.revocations:
         if not connection.scalar(
             select(exists().where(_CERTIFICATE_COLUMNS.key == each.key, _CERTIFICATE_COLUMNS.serial == each.serial))
         ):
             connection.execute(insert(t.certificate).values(msgspec.structs.asdict(each)))
         connection.execute(update(t.certificate).filter_by(key=each.key, revoked_at=None).values(revoked_at=each.revoked_at))
+        sign_revocations(connection, _CERTIFICATE_COLUMNS.key == each.key)
 
 
 def _replay_server_removals(connection: Connection, environment: Environment, plan: RollbackRepairPlan, now: datetime) -> None:

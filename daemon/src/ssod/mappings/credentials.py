@@ -6,11 +6,12 @@ from typing import NamedTuple
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.core.crypto.places import credential_place
 from ssod.core.mappings import principals_for_mapping_lookup, supports_mappings
 from ssod.db.records import Application, EncryptedMapping, Mapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.service import credential_place, format_mapping_key_ids
+from ssod.mappings.service import format_mapping_key_ids
 from ssod.node.context import ServiceBase, ServiceContext
 
 MAX_MAPPING_CACHE_ENTRIES = 20_000

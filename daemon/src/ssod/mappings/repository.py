@@ -1,4 +1,4 @@
-"""Reads and writes credential mappings in the SSO database. Values are stored encrypted, and nothing here decrypts them."""
+"""Reads and writes credential mappings in the SSO database. Values go in and out encrypted."""
 
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
@@ -9,26 +9,29 @@ from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delet
 from ssod.applications.repository import lock_and_require_current_key, read_live_application
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce_changes
+from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import EncryptedMapping, Mapping, MappingChange
+from ssod.db.signing.rows import delete_signed_rows
+from ssod.db.signing.signer import RowSigner, signer_of
+from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
 
 _m, _v = t.mapping.c, t.mapping_value.c
 _MAPPING_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
 
 
-def mapping_from_row(row: Any, key_ids: dict[str, bytes]) -> Mapping:
+def mapping_from_row(row: Columns, key_ids: dict[str, bytes]) -> Mapping:
     return Mapping(
-        row.principal,
-        row.external_id,
-        row.position,
-        row.disabled_by_user,
-        row.disabled_by_administrator,
-        row.version,
-        as_utc(row.updated_at),
+        row["principal"],
+        row["external_id"],
+        row["position"],
+        row["disabled_by_user"],
+        row["disabled_by_administrator"],
+        row["version"],
+        as_utc(row["updated_at"]),
         key_ids,
     )
 
@@ -48,16 +51,31 @@ def mapping_to_row(application: str, mapping: Mapping, version: int, now: dateti
     }
 
 
-def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, EncryptedMapping]:
-    """Convert rows to mappings, by principal. There is one row for each value of a mapping."""
-    found: dict[str, EncryptedMapping] = {}
+def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, tuple[Columns, EncryptedMapping]]:
+    """Convert rows to mappings, by principal, each with its columns. There is one row for each value of a mapping."""
+    found: dict[str, tuple[Columns, EncryptedMapping]] = {}
     for row in rows:
-        sealed = found.get(row.principal)
-        if sealed is None:
-            sealed = found[row.principal] = EncryptedMapping(mapping_from_row(row, {}), {})
+        if row.principal not in found:
+            found[row.principal] = row._mapping, EncryptedMapping(mapping_from_row(row._mapping, {}), {})
         if row.field is not None:
+            sealed = found[row.principal][1]
             sealed.mapping.key_ids[row.field] = row.key_id
             sealed.envelopes[row.field] = row.envelope
+    return found
+
+
+def _read_for_change(
+    connection: Connection, application: str, principals: Collection[str]
+) -> dict[str, tuple[Columns, EncryptedMapping]]:
+    """A rejected mapping is disabled, and has no account and no credentials. So a change cannot take over what was forged."""
+    signer = signer_of(connection)
+    if len(principals) > MAX_ANNOUNCED_CHANGES:
+        signer.skip_unseen()
+    found = _sealed_mappings_from_rows(connection.execute(_select_mappings_with_values(connection, application, principals)))
+    for principal, (row, sealed) in found.items():
+        if signer.is_rejected(MAPPINGS, row, sealed.envelopes):
+            blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {})
+            found[principal] = row, EncryptedMapping(blank, {})
     return found
 
 
@@ -106,7 +124,7 @@ class MappingRepository(Repository):
             # `external_id` has none.
             wanted = wanted.where((_m.exclusive_id if exclusive else _m.external_id) == external_id)
         with index_scan_transaction(self._database) if external_id is None else self._database.read_only_connection() as connection:
-            found = {row.principal: mapping_from_row(row, {}) for row in connection.execute(wanted)}
+            found = {row.principal: mapping_from_row(row._mapping, {}) for row in connection.execute(wanted)}
             condition = (_v.application == application) & _v.principal.in_(list(found))
             for principal, field, key_id in connection.execute(select(_v.principal, _v.field, _v.key_id).where(condition)):
                 found[principal].key_ids[field] = key_id
@@ -114,12 +132,13 @@ class MappingRepository(Repository):
 
     def find_by_principals(self, application: str, principals: Collection[str]) -> dict[str, EncryptedMapping]:
         with self._database.read_only_connection() as connection:
-            return _sealed_mappings_from_rows(connection.execute(_select_mappings_with_values(connection, application, principals)))
+            return {principal: sealed for principal, (_, sealed) in _read_for_change(connection, application, principals).items()}
 
     def find_first_by_position(self, application: str, principals: Collection[str]) -> EncryptedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
-        are none. This sends a single request to the database.
+        are none. This sends a single request to the database. Raises the errors of `RowSigner.require`.
         """
+        signer = RowSigner(self._database.rights)
         first_principal = (
             select(_m.principal)
             .where(_m.application == application, _m.principal.in_(list(principals)))
@@ -132,7 +151,10 @@ class MappingRepository(Repository):
                 _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
             )
         )
-        return next(iter(found.values()), None)
+        for row, sealed in found.values():
+            signer.require(MAPPINGS, row, sealed.envelopes)
+            return sealed
+        return None
 
     def put(self, application: str, changes: Sequence[MappingChange], key_id: bytes | None, now: datetime) -> None:
         """Make all changes, or none. `key_id` is the secret that has encrypted the new values. It is None if there are no new
@@ -148,11 +170,19 @@ class MappingRepository(Repository):
             # mappings.
             lock_and_require_current_key(connection, key_id)
             exclusive = self._check_fit_with_application(connection, application, changes)
-            self._require_expected_versions(connection, application, changes)
+            stored = _read_for_change(connection, application, [change.mapping.principal for change in changes])
+            self._require_expected_versions(application, changes, {name: row["version"] for name, (row, _) in stored.items()})
             if exclusive:
                 self._reject_taken_accounts(connection, application, changes)
-            self._upsert_rows(connection, application, changes, now, exclusive=exclusive)
-            self._replace_credentials(connection, application, changes)
+            rows, replaced = [], []
+            for mapping, envelopes in changes:
+                old, kept = stored.get(mapping.principal, (None, EncryptedMapping(mapping, {})))
+                row = mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive)
+                rows.append(signer_of(connection).sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
+                if old is not None and (envelopes is not None or not kept.envelopes):
+                    replaced.append(mapping.principal)
+            self._upsert_rows(connection, application, rows)
+            self._replace_credentials(connection, application, changes, replaced)
             announce_changes(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
 
     def reject_taken_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
@@ -177,10 +207,7 @@ class MappingRepository(Repository):
         return requires_unique_external_ids(application.type)
 
     @staticmethod
-    def _require_expected_versions(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
-        principals = [change.mapping.principal for change in changes]
-        rows = connection.execute(_select_mappings_by_column(connection, application, _m.principal, principals))
-        found = {row.principal: row.version for row in rows}
+    def _require_expected_versions(application: str, changes: Sequence[MappingChange], found: dict[str, int]) -> None:
         conditions = [
             f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
             for c in changes
@@ -214,10 +241,7 @@ class MappingRepository(Repository):
             )
 
     @staticmethod
-    def _upsert_rows(
-        connection: Connection, application: str, changes: Sequence[MappingChange], now: datetime, *, exclusive: bool
-    ) -> None:
-        rows = [mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive) for mapping, _ in changes]
+    def _upsert_rows(connection: Connection, application: str, rows: Sequence[dict[str, Any]]) -> None:
         created = [row for row in rows if row["version"] == 1]
         changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["version"] != 1]
         if changed:
@@ -236,8 +260,9 @@ class MappingRepository(Repository):
             connection.execute(insert(t.mapping), created)
 
     @staticmethod
-    def _replace_credentials(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
-        replaced = [c.mapping.principal for c in changes if c.envelopes is not None and c.mapping.version]
+    def _replace_credentials(
+        connection: Connection, application: str, changes: Sequence[MappingChange], replaced: list[str]
+    ) -> None:
         if replaced:
             connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal.in_(replaced)))
         values = [
@@ -267,5 +292,5 @@ class MappingRepository(Repository):
             if found != version:
                 raise VersionConflict(f"the mapping of {principal} was written meanwhile", next_step="read it again and repeat it")
             connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal == principal))
-            connection.execute(delete(t.mapping).where(selection))
+            delete_signed_rows(connection, MAPPINGS, selection)
             announce_changes(connection, Change("mapping", application, principal))

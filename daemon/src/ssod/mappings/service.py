@@ -14,8 +14,8 @@ from ssod.applications.repository import require_expected_version
 from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.access import normalize_principal
-from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.places import credential_place
 from ssod.core.mappings import (
     external_id_problem,
     mapping_problem,
@@ -53,10 +53,6 @@ class MappingWriteResult(NamedTuple):
     @property
     def changed(self) -> bool:
         return bool(self.changes or self.attributes)
-
-
-def credential_place(application: str, principal: str, field: str) -> CiphertextPlace:
-    return CiphertextPlace(application, "credential", principal, field)
 
 
 def format_mapping_key_ids(mapping: Mapping) -> str:
@@ -224,7 +220,7 @@ class MappingService(ServiceBase):
         self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec, *, dry_run: bool
     ) -> MappingWriteResult:
         self._validate(application, [desired], {desired.principal: before} if before else {})
-        if before is None and desired.external_id is None:
+        if (before is None or not before.mapping.external_id) and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="name the account in the other system")
         result = self._diff_against_stored(permit, application, before, desired)
         if dry_run or not result.changed:

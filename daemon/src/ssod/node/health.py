@@ -165,6 +165,7 @@ class Health:
         problems = [
             self.duplicate_master_warning(),
             node.view.rollback.describe(keyring),
+            node.rights.describe(),
             node.seal.problem,
             node.view.ledger_problem,
         ]

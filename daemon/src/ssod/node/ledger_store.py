@@ -63,6 +63,9 @@ class LedgerStore:
     def _set_if_changed(self, ledger: Ledger) -> bool:
         if ledger == self._node.ledger:
             return False
+        if ledger.repairs > self._node.ledger.repairs:
+            self._node.rights.forget_seen()
+        self._node.rights.withdraw(ledger.withdrawals)
         self._node.view.set_ledger(ledger)
         self._on_change(ledger.active_revocations(self._node.clock.now().utc))
         if self._node.state.mastership is not Mastership.PASSIVE:
@@ -87,7 +90,9 @@ class LedgerStore:
         if environment != node.ledger.environment:
             ledgers = (node.ledger, *self._other_ledgers)
             self._other_ledgers = [each for each in ledgers if each.environment not in {"", environment}]
-        ledger = merge_ledgers(ours, replace(stored.ledger, records=()), now)
+        # Before the first secret, a server has nothing to check.
+        has_checked_rights = node.rights.is_checked and keyring is not None
+        ledger = merge_ledgers(ours, replace(stored.ledger, records=(), has_checked_rights=has_checked_rights), now)
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(
                 each for each in new if is_authentic_ledger_record(each, stored.tags[each], keyring, ledger.retired_key_ids)
@@ -98,7 +103,7 @@ class LedgerStore:
             known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired_key_ids
             ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known), now)
         self._set_if_changed(ledger)
-        node.view.exclude_removed_servers()
+        node.view.update_enrolled()
 
     def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment) -> Rollback:
         """Compare a read of the database with `before`, the ledger at the start of that read."""

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from datetime import datetime
 from typing import NamedTuple
 
 from ssod.common.ports import AuditLogStatus, Clock, Mandate
@@ -21,7 +22,8 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership, ServerHaState, is_attached_to_master, mastership_at
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step_state_machine
-from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster
+from ssod.db.signing.state import RightsState
+from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster, Unavailable
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
 from ssod.node.status import CertificateStatus, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
@@ -37,7 +39,7 @@ class NodeSettings(NamedTuple):
 
 class Node:
     """This server. Only `apply_event` changes `state`, and each part changes only through its own methods. Reading a property
-    changes nothing. Use it only from the event loop's thread.
+    changes nothing. Use it only from the event loop's thread, except for what `SigningHost` lists.
     """
 
     def __init__(
@@ -53,8 +55,9 @@ class Node:
         self.state = state
         self.settings = settings
         self.clock = clock
-        self.keyring_holder = KeyringHolder(clock, self.wake_waiters)
-        self.view = DatabaseView(self.wake_waiters)  # a removed server may be waiting for a keyring
+        self.keyring_holder = KeyringHolder(clock, self._on_keyring_change)
+        self.rights = RightsState(self)
+        self.view = DatabaseView(self.rights, self.wake_waiters)  # a removed server may be waiting for a keyring
         self.seal = SealedFileStatus()
         self.memory = MemoryStatus()
         self.certificate = CertificateStatus()
@@ -107,6 +110,10 @@ class Node:
         self.step_down_if_unmandated()
         return mastership_at(self.state, self.clock.monotonic())
 
+    def _on_keyring_change(self) -> None:
+        self.wake_waiters()
+        self.rights.note_keyring_change()
+
     def wake_waiters(self) -> None:
         self._changed.set()
         self._changed = asyncio.Event()
@@ -135,6 +142,16 @@ class Node:
         if keyring is None:
             raise self.health.no_keyring_error()
         return keyring
+
+    def utc_now(self) -> datetime:
+        return self.clock.now().utc
+
+    def no_keyring_error(self) -> Unavailable:
+        return self.health.no_keyring_error()
+
+    def may_lack_secret(self, key_id: bytes) -> bool:
+        """Another server may have missed a rotation. Only the master knows every secret that exists."""
+        return self.state.mastership is Mastership.PASSIVE or key_id in self.view.rollback.needed
 
     def require_master(self) -> None:
         mastership, state = self.recheck_mastership(), self.state

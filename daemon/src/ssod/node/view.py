@@ -7,6 +7,7 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import Rollback
 from ssod.core.ha.state import Instant
 from ssod.db.records import Environment, EnvironmentSnapshot, ServerRecord
+from ssod.db.signing.state import RightsState
 from ssod.node.read_sequence import DatabaseReadOrder
 
 # Up to this difference, the clocks of this host and the database count as equal, because an answer may take that long.
@@ -16,7 +17,8 @@ DATABASE_CLOCK_TOLERANCE = timedelta(seconds=5)
 class DatabaseView:
     """Times are in monotonic seconds."""
 
-    def __init__(self, on_server_removed: Callable[[], None]) -> None:
+    def __init__(self, rights: RightsState, on_server_removed: Callable[[], None]) -> None:
+        self._rights = rights
         self._on_server_removed = on_server_removed
         self.reads = DatabaseReadOrder()
         self.environment: Environment | None = None  # None while the database cannot be reached
@@ -26,6 +28,7 @@ class DatabaseView:
         self.enrolled: dict[str, ServerRecord] = {}
         self.listed: dict[str, ServerRecord] = {}  # a restored database may also list servers that were removed since
         self.roster: str | None = None
+        self._roster_basis: object = None
         # What this server has seen, why it cannot store that, and what the database has lost of it.
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
@@ -40,8 +43,8 @@ class DatabaseView:
     def clear_environment(self) -> None:
         self.environment = self.roster = None  # the database may be replaced before it is back
 
-    def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant) -> None:
-        """Use the servers of a read, unless it has none, or a later read had them."""
+    def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant, basis: object) -> None:
+        """Use the servers of a read, unless it has none, or a later read had them. `basis` is from before the read."""
         environment, _, servers, read_at = snapshot
         if servers is None or not self._server_reads.accept_if_newest(read_number):
             return
@@ -50,12 +53,29 @@ class DatabaseView:
             self._clock_offset = offset if abs(offset) > DATABASE_CLOCK_TOLERANCE else timedelta(0)
         self.listed = {server.name: self.with_local_last_seen(server) for server in servers}
         self.roster, self.reports_read_at = environment.roster, now.monotonic
-        self.exclude_removed_servers()
+        self._roster_basis = basis
+        self.update_enrolled()
 
-    def exclude_removed_servers(self) -> None:
-        """Leave out the servers whose removal is in the ledger."""
+    def roster_basis(self) -> object:
+        """What decides whether the signature of an enrolment is valid, besides the row."""
+        keyring = self._rights.host.keyring
+        return (keyring.keys.keys() if keyring is not None else None), self._rights.withdrawals, self._rights.is_checked
+
+    def known_roster(self) -> str | None:
+        """The roster of the present list of servers. None if the list must be read again, even if it has not changed."""
+        return self.roster if self._roster_basis == self.roster_basis() else None
+
+    def may_get_keyring(self, name: str) -> bool:
+        """A server that cannot check an enrolment may talk to that server to get the secret, but gives none away."""
+        server = self.enrolled.get(name)
+        return server is not None and (server.is_signed is True or not self._rights.is_checked)
+
+    def update_enrolled(self) -> None:
+        """Leave out the servers whose removal is in the ledger, and those whose enrolment no server has signed."""
         suspects = {each.subject for each in self.ledger.records} & self.listed.keys()
         removed = {name for name in suspects if self.ledger.has_removed_server(name, self.listed[name].enrolled_at)}
+        if self._rights.is_checked:
+            removed |= {name for name, server in self.listed.items() if server.is_signed is False}
         before, self.enrolled = self.enrolled, {name: server for name, server in self.listed.items() if name not in removed}
         if before.keys() - self.enrolled.keys():
             self._on_server_removed()

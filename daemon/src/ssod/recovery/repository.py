@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, delete, func, insert, select, update
 
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import Environment
 from ssod.db.revocations import revoke_certificates
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS, Columns, Envelopes, SignedTable
 from ssod.errors import RestoreRefused
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
 
@@ -84,16 +89,17 @@ class RecoveryRepository(Repository):
         return sorted(result)
 
     def reset_for_new_servers(
-        self, known_epoch: int, renamed: Mapping[str, str], reseal: ReEncryptForNewPlace, now: datetime
+        self, keyring: Keyring, renamed: Mapping[str, str], reseal: ReEncryptForNewPlace, now: datetime
     ) -> RestoredDatabaseTakeover:
         """Remove the master and all servers, revoke the certificates of the old servers, and give principals their new names.
 
-        The new epoch is much higher than `known_epoch` and the epoch of the database. This runs in one transaction. Raises
+        The new epoch is much higher than those of the keyring and of the database. This runs in one transaction. Raises
         RestoreRefused.
         """
         with self._database.transaction() as connection:
+            signer_of(connection).use_keyring(keyring)
             environment = read_environment(connection, lock=True)
-            epoch = max(environment.epoch, known_epoch) + EPOCH_INCREASE_AFTER_RESTORE
+            epoch = max(environment.epoch, keyring.epoch) + EPOCH_INCREASE_AFTER_RESTORE
             if epoch > MAX_EPOCH:
                 raise RestoreRefused("the epoch cannot be raised any further")
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
@@ -108,12 +114,26 @@ class RecoveryRepository(Repository):
             )
 
 
+def _sign_if_valid(
+    connection: Connection, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
+) -> dict[str, Any]:
+    """Sign the new form of a row only if a server has signed the old one. `values` are those of both."""
+    signer = signer_of(connection)
+    is_valid = signer.inspect(table, old, values[0]).cause is None
+    return signer.sign(table, new, None, values[1]) if is_valid else {**new, "signature": None}
+
+
 def _rename_role_members(connection: Connection, renamed: Mapping[str, str]) -> None:
-    before = connection.execute(select(t.role_member)).all()
-    after = sorted({(row.role, renamed.get(row.principal, row.principal)) for row in before})
+    before = connection.execute(select(t.role_member)).mappings().all()
+    rows = [
+        _sign_if_valid(connection, ROLE_MEMBERS, row, {**row, "principal": renamed.get(row["principal"], row["principal"])})
+        for row in before
+    ]
+    # If two members get the same name, keep the one that is signed.
+    after = {(row["role"], row["principal"]): row for row in sorted(rows, key=lambda row: row["signature"] is not None)}
     connection.execute(delete(t.role_member))
     if after:
-        connection.execute(insert(t.role_member), [{"role": role, "principal": principal} for role, principal in after])
+        connection.execute(insert(t.role_member), list(after.values()))
 
 
 def _rename_application_principals(connection: Connection, renamed: Mapping[str, str]) -> None:
@@ -123,11 +143,9 @@ def _rename_application_principals(connection: Connection, renamed: Mapping[str,
     for row in connection.execute(select(t.application)).all():
         administrators, users = named_anew(row.administrators), named_anew(row.users)
         if (administrators, users) != (row.administrators, row.users):
-            connection.execute(
-                update(t.application)
-                .where(t.application.c.name == row.name)
-                .values(administrators=administrators, users=users, version=row.version + 1)
-            )
+            new = row._asdict() | {"administrators": administrators, "users": users, "version": row.version + 1}
+            signed = _sign_if_valid(connection, APPLICATIONS, row._mapping, new)
+            connection.execute(update(t.application).where(t.application.c.name == row.name).values(signed))
 
 
 def _rename_mapping_principals(
@@ -144,10 +162,23 @@ def _rename_mapping_principals(
     connection.execute(delete(m).where(m.c.principal.in_(list(renamed))))
     moved = [row | {"principal": renamed[row["principal"]]} for row in mappings]
     _reject_principal_collisions(connection, moved)
-    connection.execute(insert(m), moved)
+    moved_values = [_re_encrypt_for_new_principal(row, renamed, key_id, reseal) for row in values]
+    before, after = _envelopes_by_owner(values), _envelopes_by_owner(moved_values)
+    signed = [
+        _sign_if_valid(connection, MAPPINGS, old, new, (before[MAPPINGS.row_id(old)], after[MAPPINGS.row_id(new)]))
+        for old, new in zip(mappings, moved, strict=True)
+    ]
+    connection.execute(insert(m), signed)
     if values:
-        connection.execute(insert(v), [_re_encrypt_for_new_principal(row, renamed, key_id, reseal) for row in values])
+        connection.execute(insert(v), moved_values)
     return len(moved)
+
+
+def _envelopes_by_owner(values: Sequence[dict[str, Any]]) -> dict[RowId, dict[str, bytes]]:
+    envelopes: dict[RowId, dict[str, bytes]] = defaultdict(dict)
+    for row in values:
+        envelopes[MAPPINGS.row_id(row)][row["field"]] = row["envelope"]
+    return envelopes
 
 
 def _re_encrypt_for_new_principal(

@@ -123,4 +123,4 @@ def take_over_restored_database(
                 next_step="do not rename this principal",
             ) from None
 
-    return repository.reset_for_new_servers(keyring.epoch, renamed, reseal, now)
+    return repository.reset_for_new_servers(matching, renamed, reseal, now)

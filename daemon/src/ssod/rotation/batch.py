@@ -4,12 +4,13 @@ stores them.
 
 from typing import NamedTuple
 
-from ssod.applications.configs import config_place
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.crypto.places import config_place, credential_place
+from ssod.db.database import Database
 from ssod.errors import Rejected
-from ssod.mappings.service import credential_place
 from ssod.rotation.repository import RotationRepository, ValuePlace
+from ssod.rotation.signatures import SignatureRepository
 
 
 class ReEncryptionBatchResult(NamedTuple):
@@ -30,14 +31,19 @@ def to_envelope_place(value: ValuePlace) -> CiphertextPlace:
 
 
 class BatchReEncryptor:
-    def __init__(self, repository: RotationRepository, random: RandomBytesSource) -> None:
-        self._repository = repository
+    def __init__(self, database: Database, random: RandomBytesSource) -> None:
+        self._repository = RotationRepository(database)
+        self._signatures = SignatureRepository(database)
         self._random = random
 
-    def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> ReEncryptionBatchResult:
+    def __call__(
+        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int, *, signatures: bool = False
+    ) -> ReEncryptionBatchResult:
         """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. Blocks.
-        Raises StaleEpoch, VersionConflict.
+        With `signatures`, re-encrypt the signatures of rows instead. Raises StaleEpoch, VersionConflict.
         """
+        if signatures:
+            return ReEncryptionBatchResult(0, self._signatures.re_encrypt(keyring, self._random, (server, epoch), after, limit), [])
         values = self._repository.read_values_to_re_encrypt(keyring.current.id, after, limit)
         re_encrypted, damaged = [], []
         for value in values:

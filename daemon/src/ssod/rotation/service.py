@@ -7,7 +7,7 @@ continue with the next step.
 2. An administrator makes a backup that contains the next secret, and verifies it (secret/service.py).
 3. `switch_to_next_secret`: checks that every server has the next secret, and makes it the current one in the database.
 4. `re_encrypt`: finds values that are still encrypted with a retired secret, and encrypts them with the current one. Each call does
-   this for one batch.
+   this for one batch, and for a batch of the signatures of rows.
 5. `prune`, much later: removes retired secrets from the keyrings if nothing needs them any more.
 """
 
@@ -33,6 +33,8 @@ from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).
 PEER_KEY_QUERY_TIMEOUT_SECONDS = 10.0
+# The size of the batches that re-encrypt the last signatures.
+SIGNATURE_BATCH_ROWS = 2000
 
 
 class RotationProgress(NamedTuple):
@@ -80,7 +82,7 @@ class SecretPruneResult(NamedTuple):
 
 class ReEncryptor(Protocol):
     async def __call__(
-        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int
+        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int, *, signatures: bool = False
     ) -> ReEncryptionBatchResult:
         """Re-encrypt one batch, like `BatchReEncryptor`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
@@ -102,6 +104,9 @@ class RotationService(ServiceBase):
         self._counter = counter
         self._re_encryption = re_encryption
         self._lock = asyncio.Lock()
+        # Where the re-encryption of signatures continues. None means the beginning.
+        self._last_signature: ValuePlace | None = None
+        self._has_signatures_left = True
 
     async def progress(self, call: Call) -> RotationProgress:
         self._authorizer.authorize(call, "manage secret", audit="never")
@@ -252,7 +257,22 @@ class RotationService(ServiceBase):
         for place in batch.damaged:
             permit.audit("re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
         self._counter.add_batch(batch.re_encrypted, len(batch.damaged), first=after is None)
+        if after is None:
+            self._last_signature, self._has_signatures_left = None, True
+        if batch.last is None:
+            await self._re_encrypt_signatures(keyring, self._last_signature)
+        elif self._has_signatures_left:
+            self._last_signature = await self._re_encrypt_signature_batch(keyring, self._last_signature, limit)
+            self._has_signatures_left = self._last_signature is not None
         return batch
+
+    async def _re_encrypt_signature_batch(self, keyring: Keyring, after: ValuePlace | None, limit: int) -> ValuePlace | None:
+        state = self._node.state
+        return (await self._re_encryption(keyring, state.server, state.epoch, after, limit, signatures=True)).last
+
+    async def _re_encrypt_signatures(self, keyring: Keyring, after: ValuePlace | None) -> None:
+        while (after := await self._re_encrypt_signature_batch(keyring, after, SIGNATURE_BATCH_ROWS)) is not None:
+            pass
 
     async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> SecretPruneResult:
         """Remove retired secrets from the keyrings. Keeps the last `count` ones, those retired less than `days` days ago, and those
@@ -274,6 +294,9 @@ class RotationService(ServiceBase):
             if pruned and not dry_run:
                 for key_id in pruned:
                     permit.audit("prune secret", "", key_id.hex())
+                await audit_barrier.wait_for_audit_lines()
+                # There may have been no value to re-encrypt, or a server may have signed a row before it learned of the rotation.
+                await self._re_encrypt_signatures(keyring, None)
                 tags = sign_ledger_records(
                     [LedgerRecord(LEDGER_KIND_PRUNE, key_id.hex(), format_ledger_time(now)) for key_id in pruned],
                     keyring,

@@ -16,7 +16,7 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.rotation.repository import RotationRepository, ValuePlace
+from ssod.rotation.repository import ValuePlace
 from ssod.system.memory import protect_memory
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
@@ -36,6 +36,7 @@ class ReEncryptionRequest(msgspec.Struct, frozen=True):
     epoch: int
     after: ValuePlace | None
     limit: int
+    signatures: bool = False
 
 
 class ReEncryptionErrorDetails(msgspec.Struct, frozen=True):
@@ -54,12 +55,12 @@ class ReEncryptionResponse(msgspec.Struct, frozen=True, omit_defaults=True):
     unavailable: ReEncryptionErrorDetails | None = None
 
 
-def _handle_re_encryption_request(
-    repository: RotationRepository, keyring: Keyring, request: ReEncryptionRequest
-) -> ReEncryptionResponse:
-    re_encrypt = BatchReEncryptor(repository, os.urandom)
+def _handle_re_encryption_request(database: Database, keyring: Keyring, request: ReEncryptionRequest) -> ReEncryptionResponse:
+    re_encrypt = BatchReEncryptor(database, os.urandom)
     try:
-        return ReEncryptionResponse(*re_encrypt(keyring, request.server, request.epoch, request.after, request.limit))
+        return ReEncryptionResponse(
+            *re_encrypt(keyring, request.server, request.epoch, request.after, request.limit, signatures=request.signatures)
+        )
     except StaleEpoch as error:
         return ReEncryptionResponse(stale=(error.ours, error.database, error.master))
     except VersionConflict as error:
@@ -77,7 +78,6 @@ def main() -> None:
     lines = sys.stdin.buffer
     address = msgspec.json.decode(lines.readline(), type=DatabaseAddress)
     database = Database(create_database_engine(address.url, address.password_file))
-    repository = RotationRepository(database)
     with suppress(OSError):  # if the priority cannot be changed, continue with the present one
         os.nice(RE_ENCRYPTION_NICENESS)
     document, keyring = b"", None
@@ -85,7 +85,7 @@ def main() -> None:
         request = msgspec.json.decode(line, type=ReEncryptionRequest)
         if keyring is None or request.keyring != document:
             document, keyring = request.keyring, Keyring.from_document(request.keyring)
-        sys.stdout.buffer.write(msgspec.json.encode(_handle_re_encryption_request(repository, keyring, request)) + b"\n")
+        sys.stdout.buffer.write(msgspec.json.encode(_handle_re_encryption_request(database, keyring, request)) + b"\n")
         sys.stdout.buffer.flush()
     database.dispose()
     # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.

@@ -31,10 +31,10 @@ class ReEncryptionWorkerClient:
         self._idle_timer: asyncio.TimerHandle | None = None
 
     async def __call__(
-        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int
+        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int, *, signatures: bool = False
     ) -> ReEncryptionBatchResult:
         """Re-encrypt one batch. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
-        request = ReEncryptionRequest(keyring.to_document(), server, epoch, after, limit)
+        request = ReEncryptionRequest(keyring.to_document(), server, epoch, after, limit, signatures)
         async with self._lock:
             if self._idle_timer is not None:
                 self._idle_timer.cancel()

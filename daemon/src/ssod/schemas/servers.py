@@ -17,6 +17,7 @@ class Server(ApiAnswer, frozen=True, kw_only=True):
     last_seen: Time | None = None
     audit_sequence: int | None = None
     audit_head: str | None = None
+    signed: bool | None = None
 
 
 class Servers(ApiAnswer, frozen=True, kw_only=True):

@@ -5,6 +5,7 @@ from typing import Literal
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
+from ssod.schemas.rights import RightsStatus
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 
@@ -126,3 +127,4 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     standbys: list[Candidate] | None = None
     takeovers: Takeovers | None = None
     rollback: Rollback | None = None
+    rights: RightsStatus | None = None

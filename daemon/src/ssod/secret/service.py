@@ -97,7 +97,7 @@ class SecretService(ServiceBase):
             # between loses no secret that the database names.
             await self._keyring_store.seal(keyring)
             key = MasterKeyRecord(secret.id, secret.make_canary(self._random), now)
-            await self._executor(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
+            await self._executor(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key, keyring)
             self._node.keyring_holder.set_keyring(keyring)
             await self._node_sync.sync()
             return await self._executor(self._repository.read)

@@ -25,6 +25,7 @@ def server_answer(server: ServerRecord, states: ServerStates, read_at: datetime)
         last_seen=format_timestamp(server.last_seen),
         audit_sequence=server.audit_sequence,
         audit_head=server.audit_head,
+        signed=server.is_signed,
     )
 
 

@@ -4,8 +4,8 @@ from ssod.api.app import Request
 from ssod.api.requests import ServerBody
 from ssod.api.routing import RouteGroup, route
 from ssod.core.names import require_valid_name
-from ssod.db.environment import ServerRepository
 from ssod.db.records import ServerRecord
+from ssod.db.servers import ServerRepository
 from ssod.errors import (
     InvalidValue,
     ServerIsMaster,

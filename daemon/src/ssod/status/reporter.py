@@ -1,5 +1,6 @@
 """Builds the answer of `GET /v1/status`: this server, the database, and the environment as far as this server knows it."""
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from typing import cast
 
@@ -12,9 +13,11 @@ from ssod.failover.pauses import TakeoverService
 from ssod.failover.takeover_routes import candidate_answer, takeovers_answer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.state import Node
+from ssod.rights.monitor import RightsMonitor
 from ssod.schemas import status as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.schemas.master import Candidate, PromotionMode
+from ssod.schemas.rights import RightsStatus
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 from ssod.servers.answers import server_answer
@@ -30,10 +33,12 @@ class StatusReporter(ServiceBase):
         pauses: TakeoverService,
         identity: Callable[[], TlsIdentity],
         refresh_takeovers: Callable[[], Awaitable[None]],
+        rights: RightsMonitor,
     ) -> None:
         super().__init__(context)
         self._eligibility = eligibility
         self._pauses = pauses
+        self._rights = rights
         self._identity = identity
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
@@ -46,7 +51,7 @@ class StatusReporter(ServiceBase):
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
-            await self._refresh_takeovers()
+            await asyncio.gather(self._refresh_takeovers(), self._rights.check_if_due())
         return await self.build_status()
 
     async def build_status(self) -> schemas.Status:
@@ -95,6 +100,12 @@ class StatusReporter(ServiceBase):
             standbys=standbys,
             takeovers=takeovers_answer(node),
             rollback=self._rollback_status(),
+            rights=RightsStatus(
+                checked=node.rights.is_checked,
+                ever_checked=node.ledger.has_checked_rights,
+                rejected=len(node.rights.problems),
+                sentence=node.rights.describe(),
+            ),
         )
 
     def server_answers(self) -> list[Server]:

@@ -1,9 +1,9 @@
 """Reads and writes the grants for systemd units in the SSO database. A grant says which value a unit gets, and under which name."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
-from sqlalchemy import Connection, delete, insert, select, update
+from sqlalchemy import Connection, insert, select, update
 
 from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
@@ -11,6 +11,9 @@ from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import UnitCredential
+from ssod.db.signing.rows import delete_signed_rows
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
 
@@ -44,12 +47,26 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
         )
 
 
+def grant_from_row(row: Any) -> UnitCredential:
+    return UnitCredential(row.unit, row.credential, row.application, row.config, row.field)
+
+
+def valid_grants(connection: Connection, rows: Iterable[Any]) -> list[UnitCredential]:
+    """The grants that count. Raises NoKeyring if this server cannot check one."""
+    signer = signer_of(connection)
+    verdicts = [(row, signer.check(UNIT_GRANTS, row._mapping)) for row in rows]
+    if any(verdict.cause == "unchecked" for _, verdict in verdicts):
+        raise signer.state.missing_secret_error()
+    return [grant_from_row(row) for row, verdict in verdicts if verdict.grants]
+
+
 class UnitCredentialRepository(Repository):
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
         with self._database.read_only_connection() as connection:
-            grants = {row.unit: UnitCredential(*row) for row in connection.execute(select(t.unit_credential).where(condition))}
+            rows = connection.execute(select(t.unit_credential).where(condition))
+            grants = {grant.unit: grant for grant in valid_grants(connection, rows)}
         for unit in units:
             if unit in grants:
                 return grants[unit]
@@ -58,10 +75,7 @@ class UnitCredentialRepository(Repository):
     def list_grants(self, application: str) -> list[UnitCredential]:
         query = select(t.unit_credential).where(t.unit_credential.c.application == application)
         with self._database.read_only_connection() as connection:
-            return [
-                UnitCredential(*row)
-                for row in connection.execute(query.order_by(t.unit_credential.c.unit, t.unit_credential.c.credential))
-            ]
+            return valid_grants(connection, connection.execute(query.order_by(*t.unit_credential.primary_key.columns)))
 
     def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
@@ -70,10 +84,14 @@ class UnitCredentialRepository(Repository):
             read_environment(connection, lock=True)  # let requests run one after the other, to find conflicts
             _reject_conflicting_grant(connection, grant)
             row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
-            changed = row is None or UnitCredential(*row) != grant
+            changed = row is None or valid_grants(connection, [row]) != [grant]
             if changed and not dry_run:
                 statement = insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)
-                connection.execute(statement.values(grant._asdict()))
+                connection.execute(
+                    statement.values(
+                        signer_of(connection).sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
+                    )
+                )
                 announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
             return changed
 
@@ -85,6 +103,6 @@ class UnitCredentialRepository(Repository):
             if row is None:
                 raise _grant_not_found_error(unit, credential)
             if not dry_run:
-                connection.execute(delete(t.unit_credential).where(condition))
+                delete_signed_rows(connection, UNIT_GRANTS, condition)
                 announce_changes(connection, _unit_grant_change_event(application, unit, credential))
-            return UnitCredential(*row)
+            return grant_from_row(row)

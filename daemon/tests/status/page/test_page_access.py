@@ -149,7 +149,7 @@ def test_server_starts_without_the_page_if_its_port_is_taken(healthy: Fleet, tmp
         other.start()
         assert f"the status page is not served at 127.0.0.1:{page_port(m1)}: " in other.log.read_text()
         assert get_page(m1, "/v1/page")[1]["status"]["server"]["name"] == "m1"
-        other.enrol()
+        other.enrol(through=m1)
         wait_for(lambda: other.status()["can_decrypt"], "s8 can decrypt")
         assert other.decrypt(m1.encrypt(b"secret")) == b"secret"
         m1.ok("DELETE", "/v1/servers/s8")

@@ -13,6 +13,7 @@ import msgspec
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.rights import merge_withdrawals
 from ssod.errors import Rejected
 
 LEDGER_KIND_PRUNE: Final = "prune"
@@ -62,7 +63,11 @@ class LedgerRecord(msgspec.Struct, frozen=True, order=True):
 
 
 class Ledger(msgspec.Struct, frozen=True):
-    """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch."""
+    """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch.
+
+    The last three fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
+    `repairs` rises whenever an administrator accepts the older values of a restored database.
+    """
 
     environment: str = ""
     epoch: int = 0
@@ -70,6 +75,9 @@ class Ledger(msgspec.Struct, frozen=True):
     secrets: tuple[LedgerSecret, ...] = ()
     revocations: tuple[LedgerRevocation, ...] = ()
     records: tuple[LedgerRecord, ...] = ()
+    withdrawals: dict[str, int] = {}
+    repairs: int = 0
+    has_checked_rights: bool = False
 
     @property
     def active_prunes(self) -> list[LedgerRecord]:
@@ -93,7 +101,8 @@ class Ledger(msgspec.Struct, frozen=True):
         secrets = [(each.key_id, each.retired_at is None, each.backup is None) for each in self.secrets]
         revocations = sorted({cancel_revocation_record(each) for each in self.revocations})
         content = (self.environment, self.epoch, secrets, revocations, self.records)
-        return hashlib.sha256(msgspec.json.encode(content)).hexdigest()
+        rights = (self.withdrawals, self.repairs, self.has_checked_rights)
+        return hashlib.sha256(msgspec.json.encode((content, rights), order="deterministic")).hexdigest()
 
     def active_revocations(self, now: datetime) -> list[LedgerRevocation]:
         """The revocations that are neither cancelled nor expired."""
@@ -138,6 +147,9 @@ def merge_ledgers(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
         tuple(secrets[key_id] for key_id in sorted(secrets)),
         tuple(sorted(revocations)),
         tuple(sorted({*ours.records, *theirs.records})),
+        merge_withdrawals(ours.withdrawals, theirs.withdrawals),
+        max(ours.repairs, theirs.repairs),
+        ours.has_checked_rights or theirs.has_checked_rights,
     )
 
 

@@ -9,8 +9,8 @@ from ssod.common.ports import AuditLogStatus
 from ssod.core.audit import AuditLogHead
 from ssod.core.ha.staleness import SERVER_REPORT_INTERVAL_SECONDS
 from ssod.db.database import TableLocked
-from ssod.db.environment import ServerRepository
 from ssod.db.records import ServerReport
+from ssod.db.servers import ServerRepository
 from ssod.errors import DatabaseUnavailable
 from ssod.node.state import Node
 

@@ -73,6 +73,16 @@ class LedgerSync:
         self._store.merge(ledger)
         await self._sync()
 
+    async def publish_withdrawals(self) -> None:
+        """Add the rights that this server has taken away to its ledger."""
+        await self.publish(Ledger(self._node.ledger.environment, withdrawals=self._node.rights.withdrawals))
+
+    async def publish(self, ledger: Ledger) -> None:
+        """Add something that the database does not carry to the others. The master passes it on, and the standbys keep it."""
+        if self._store.merge(ledger) and self._node.mastership is not Mastership.ACTIVE:
+            self._start_pulls(each for each in self._other_servers() if each.may_become_master)
+        await self._store.save()
+
     async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
         """Add the ledger and the secrets of one server to those of this server. Returns whether anything was new. Then the caller
         must read the database, to find out what it has lost. Raises PeerFailed, CertificateRenewed.
@@ -98,7 +108,7 @@ class LedgerSync:
             self._callbacks[peer] = asyncio.create_task(self._pull_in_background(server, call_back=False))
         # A plain server gets its keyring from the master. But after a rollback, there may be no master until somebody repairs it.
         keyring = node.keyring if server.may_become_master or node.view.rollback.losses else None
-        if keyring is None or not request.wants_secrets or held <= theirs:
+        if keyring is None or not request.wants_secrets or held <= theirs or not node.view.may_get_keyring(peer):
             return node.ledger, None
         permit.audit("disclose keyring", peer, keyring.current.id.hex())
         return node.ledger, keyring

@@ -6,7 +6,8 @@ from typing import NamedTuple
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import AuditLogStatus, Peers
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository
+from ssod.db.servers import ServerRepository
 from ssod.node.ha.followers import FollowerTracker
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.keyring_fetcher import KeyringFetcher
@@ -36,6 +37,7 @@ class HaServices:
     def __init__(self, node: Node, ports: HaDependencies, keyring_store: KeyringStore, ledger_store: LedgerStore) -> None:
         executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
         self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
+        ports.database.use_rights(node.rights)
         self.environment, self.servers = EnvironmentRepository(ports.database), ServerRepository(ports.database)
         self.followers = FollowerTracker(node.clock.monotonic)
         self.notifier = PeerNotifier(node, peers, self.followers)

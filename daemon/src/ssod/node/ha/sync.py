@@ -60,13 +60,13 @@ class DatabaseSync:
         """
         node, view = self._node, self._node.view
         number = view.reads.number_next_read()
-        started, ledger_before = node.clock.now(), node.ledger
+        started, ledger_before, basis = node.clock.now(), node.ledger, view.roster_basis()
         node.step_down_if_unmandated()
         node.keyring_holder.drop_if_expired()
         confirmed = False
         try:
             confirmed = await self._lease.confirm(number, started)
-            snapshot = await self._read_snapshot(None if reports else view.roster)
+            snapshot = await self._read_snapshot(None if reports else view.known_roster())
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
                 return view.environment  # a table is locked, but the mastership is confirmed, so the master continues
@@ -81,7 +81,7 @@ class DatabaseSync:
         is_newest = view.reads.accept_if_newest(number)
         # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
         if is_newest or environment.roster == view.roster:
-            view.set_servers(number, snapshot, node.clock.now())
+            view.set_servers(number, snapshot, node.clock.now(), basis)
         if not is_newest:
             await self._applying.wait_idle()  # the caller may have changed the database, and relies on the result
             return view.environment

@@ -1,0 +1,93 @@
+"""Decides whether a row of the SSO database counts (docs/internals/adr/0015), and which rights a change withdraws."""
+
+from collections import Counter
+from collections.abc import Collection, Mapping
+from typing import Literal, NamedTuple
+
+# Why a row does not count.
+#   unsigned   it has no signature
+#   altered    the signature does not fit the row
+#   withdrawn  somebody has taken away a right in it since it was signed
+#   outdated   this server has seen a newer version, or its deletion
+#   unchecked  this server lacks the secret to tell
+Cause = Literal["unsigned", "altered", "withdrawn", "outdated", "unchecked"]
+
+# For each right that was taken away: the time of signing of the last row that had it. A right is a text such as
+# `application/billing/users/user:ann`, which begins with the table and the key of its row.
+Withdrawals = Mapping[str, int]
+
+HINT_REJECTED_ROWS = (
+    "after a restore, run `ssoctl database repair` on the master; otherwise see `ssoctl rights check` and"
+    " docs/operations/signed-rights.md"
+)
+
+CAUSE_DESCRIPTIONS: dict[Cause, str] = {
+    "unsigned": "no SSO server has signed it",
+    "altered": "it was changed outside the SSO servers",
+    "withdrawn": "it has a right that was taken away",
+    "outdated": "it is older than a version that this server has seen",
+    "unchecked": "this server lacks the master secret to check it",
+}
+
+
+class RowId(NamedTuple):
+    """A table, and a primary key in it. The key has one or two parts."""
+
+    table: str
+    key: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return f"{self.table} {'/'.join(self.key)}"
+
+
+class Signature(NamedTuple):
+    """`signed_at` is in microseconds since 1970, and rises with each version of the row. `content` is the hash of its columns.
+    `values` has a hash for each of its encrypted values.
+    """
+
+    signed_at: int
+    content: bytes
+    values: frozenset[bytes] = frozenset()
+
+
+class Verdict(NamedTuple):
+    """`cause` is None if the row counts. `signature` is set if a server has signed exactly this row. `withdrawn` are those of its
+    rights that were taken away since.
+    """
+
+    cause: Cause | None = None
+    signature: Signature | None = None
+    withdrawn: frozenset[str] = frozenset()
+
+    @property
+    def grants(self) -> bool:
+        """An outdated row still grants its rights, because nobody has withdrawn one."""
+        return self.cause is None or self.cause == "outdated"
+
+
+def row_right(row: RowId) -> str:
+    """The right of a row to exist."""
+    return "/".join((row.table, *row.key))
+
+
+def judge_age(signature: Signature, rights: Collection[str], withdrawals: Withdrawals, newest: int) -> Verdict:
+    """Whether somebody has put back a row that a server once signed. `newest` is the time of the newest signature that this server
+    has seen for it.
+    """
+    if withdrawn := frozenset(right for right in rights if withdrawals.get(right, -1) >= signature.signed_at):
+        return Verdict("withdrawn", signature, withdrawn)
+    return Verdict("outdated" if signature.signed_at < newest else None, signature)
+
+
+def merge_withdrawals(ours: dict[str, int], theirs: Withdrawals) -> dict[str, int]:
+    """Returns `ours` itself if nothing is new, so that a comparison of two large ledgers is quick."""
+    new = {right: at for right, at in theirs.items() if at > ours.get(right, -1)} if theirs is not ours else {}
+    return ours | new if new else ours
+
+
+def describe_rejected_rows(rows: Collection[RowId]) -> str | None:
+    """Everybody may read the status, so this names only tables."""
+    if not rows:
+        return None
+    tables = ", ".join(f"{count} in {table}" for table, count in sorted(Counter(row.table for row in rows).items()))
+    return f"the SSO database has rows that were changed outside the SSO servers, or put back ({tables}): {HINT_REJECTED_ROWS}"

@@ -1,0 +1,90 @@
+"""Reads and writes many signed rows at once, whatever their table."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from sqlalchemy import ARRAY, Connection, LargeBinary, Text, bindparam, func, literal, select, update
+
+from ssod.core.rights import Verdict
+from ssod.db.pagination import Key, KeyedRow, attach_field_values
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import LARGE_TABLES, SERVERS, Columns, Envelopes, SignedTable
+
+
+class InspectedRow(NamedTuple):
+    row: Columns
+    values: Envelopes
+    verdict: Verdict
+
+
+class NewSignature(NamedTuple):
+    """`row` has the primary key, and the signature to replace."""
+
+    row: Columns
+    signature: bytes | None
+
+
+def key_of(table: SignedTable, row: Columns) -> dict[str, Any]:
+    return {name: row[name] for name in table.key_columns}
+
+
+def read_row_with_values(connection: Connection, table: SignedTable, key: Key) -> tuple[Columns, Envelopes] | None:
+    """Read a configuration or mapping with one statement, so that its values belong to the same version."""
+    assert table.values is not None  # noqa: S101  for the type checker
+    values = table.values.table
+    statement = select(table.table).filter_by(**dict(zip(table.key_columns, key, strict=True)))
+    rows = connection.execute(statement.add_columns(values.c.field, values.c.envelope).outerjoin(values)).all()
+    return (rows[0]._mapping, {row.field: row.envelope for row in rows if row.field is not None}) if rows else None
+
+
+def inspect_rows(connection: Connection, table: SignedTable, rows: Sequence[KeyedRow]) -> Iterator[InspectedRow]:
+    """Judge rows that follow each other in their table, together with their values. Values are read when they are needed."""
+    signer = signer_of(connection)
+    signer.skip_unseen()
+    if table.values is None:
+        yield from (InspectedRow(row._mapping, {}, signer.inspect(table, row._mapping)) for _, row in rows)
+        return
+    for key, row, by_field in attach_field_values(connection, rows, table.values.table, table.key_columns):
+        values = {field: value.envelope for field, value in by_field.items()}
+        verdict = signer.inspect(table, row._mapping, values)
+        if verdict.cause != "altered":
+            yield InspectedRow(row._mapping, values, verdict)
+        elif again := read_row_with_values(connection, table, key):  # a server may have written it between the two statements
+            yield InspectedRow(*again, signer.inspect(table, *again))
+
+
+def store_signatures(connection: Connection, table: SignedTable, signatures: Sequence[NewSignature]) -> None:
+    """Replace signatures. If a row has another signature by now, it keeps that one."""
+    if not signatures:
+        return
+    columns, names = table.table.c, table.key_columns
+    rows = [(*(row[name] for name in names), row["signature"], signature) for row, signature in signatures]
+    labels = [f"given_{name}" for name in (*names, "old", "new")]
+    given: dict[str, Any] = {label: bindparam(label) for label in labels}
+    parameters = [dict(zip(labels, row, strict=True)) for row in rows]
+    if connection.dialect.name == "postgresql" and table in LARGE_TABLES:
+        # Use one statement, because many short ones would take much longer.
+        types = (Text, Text, LargeBinary, LargeBinary)
+        arrays: list[Any] = [
+            literal(list(values), ARRAY(kind)) for values, kind in zip(zip(*rows, strict=True), types, strict=True)
+        ]
+        given, parameters = dict(func.unnest(*arrays).table_valued(*labels).render_derived().c.items()), []
+    # Setting the address makes a trigger change the roster, so that all servers read the list again.
+    changes = {"signature": given["given_new"]} | ({"address": columns.address} if table is SERVERS else {})
+    same_key = [columns[name] == given[f"given_{name}"] for name in names]
+    statement = update(table.table).where(*same_key, columns.signature.is_not_distinct_from(given["given_old"])).values(changes)
+    connection.execute(statement, parameters or None)
+
+
+def sign_rows_as_they_are(connection: Connection, table: SignedTable, rows: Sequence[Columns]) -> None:
+    """Use this only for rows that this transaction has written, or that an administrator vouches for."""
+    signer = signer_of(connection)
+    store_signatures(connection, table, [NewSignature(row, signer.sign(table, row)["signature"]) for row in rows])
+
+
+def delete_signed_rows(connection: Connection, table: SignedTable, *conditions: Any) -> int:
+    """Delete rows, and withdraw their rights. Returns their number."""
+    rows = connection.execute(table.table.delete().where(*conditions).returning(table.table)).all()
+    for row in rows:
+        signer_of(connection).delete(table, row._mapping)
+    return len(rows)

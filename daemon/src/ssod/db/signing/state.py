@@ -1,0 +1,150 @@
+"""What a server knows about signed rows: withdrawn rights, the newest signatures that it has seen, and the rows that it rejects.
+
+The threads that use the database share it with the event loop.
+"""
+
+import threading
+from collections import OrderedDict, defaultdict
+from collections.abc import Callable, Iterable
+from datetime import UTC, datetime
+from typing import NamedTuple, Protocol
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.rollback import HINT_FIND_MISSING_SECRET
+from ssod.core.rights import Cause, RowId, Signature, Withdrawals, describe_rejected_rows, merge_withdrawals
+from ssod.errors import NoKeyring, Unavailable
+
+# A server remembers the signatures of this many rows in each table: the ones that it has used last.
+MAX_SEEN_ROWS = 20_000
+# It reports at most this many rejected rows of each table, so that forged rows cannot fill its memory or its audit log.
+MAX_REPORTED_ROWS = 200
+
+
+class SigningHost(Protocol):
+    """What signing needs from the server. Other threads call this."""
+
+    @property
+    def keyring(self) -> Keyring | None: ...
+
+    def utc_now(self) -> datetime: ...
+
+    def may_lack_secret(self, key_id: bytes) -> bool:
+        """Whether a secret that is not in the keyring can be a real one."""
+
+    def no_keyring_error(self) -> Unavailable: ...
+
+
+class StandaloneHost(NamedTuple):
+    """A program that uses the database without being a server."""
+
+    keyring: Keyring | None = None
+
+    def utc_now(self) -> datetime:
+        return datetime.now(UTC)
+
+    def may_lack_secret(self, key_id: bytes) -> bool:
+        return False
+
+    def no_keyring_error(self) -> Unavailable:
+        return NoKeyring("this program has no keyring")
+
+
+class SeenRow(NamedTuple):
+    """`content` is empty if the row was deleted. `sequence` orders what this server has learned."""
+
+    signed_at: int
+    content: bytes
+    sequence: int
+
+
+class RightsState:
+    def __init__(self, host: SigningHost) -> None:
+        self.host = host
+        self.is_checked = False
+        self.withdrawals: dict[str, int] = {}  # replaced, never changed
+        self.sequence = 0
+        self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
+        self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
+        self._forgotten_at = 0
+        self._lock = threading.Lock()
+        self._on_news: Callable[[], object] = lambda: None
+
+    def subscribe(self, on_news: Callable[[], object]) -> None:
+        """Call `on_news`, in any thread, after a new withdrawal, a newly rejected row, or a change of the keyring."""
+        self._on_news = on_news
+
+    def note_keyring_change(self) -> None:
+        self._on_news()
+
+    def set_checked(self, is_checked: bool) -> None:
+        with self._lock:
+            self.is_checked = is_checked
+            if not is_checked:
+                self._rejected.clear()
+
+    def missing_secret_error(self) -> Unavailable:
+        """The error for a row that this server cannot check."""
+        if self.host.keyring is None:
+            return self.host.no_keyring_error()
+        return NoKeyring("this server lacks the master secret that has signed these rights", next_step=HINT_FIND_MISSING_SECRET)
+
+    def withdraw(self, withdrawals: Withdrawals) -> None:
+        with self._lock:
+            before, self.withdrawals = self.withdrawals, merge_withdrawals(self.withdrawals, withdrawals)
+        if self.withdrawals is not before:
+            self._on_news()
+
+    def seen(self, row: RowId) -> SeenRow | None:
+        with self._lock:
+            return self._seen[row.table].get(row.key)
+
+    def seen_keys(self, table: str) -> list[tuple[str, ...]]:
+        with self._lock:
+            return list(self._seen[table])
+
+    def remember(self, row: RowId, signature: Signature, read_at: int, *, only_if_seen: bool = False) -> None:
+        """`read_at` is the `sequence` from before the row was read."""
+        with self._lock:
+            rows = self._seen[row.table]
+            seen = rows.get(row.key)
+            if read_at < self._forgotten_at or (seen is None and only_if_seen):
+                return
+            if seen is None or seen.signed_at < signature.signed_at or (seen.signed_at == signature.signed_at and not seen.content):
+                self.sequence += 1
+                rows[row.key] = SeenRow(signature.signed_at, signature.content, self.sequence)
+            if not only_if_seen:
+                rows.move_to_end(row.key)
+            if len(rows) > MAX_SEEN_ROWS:
+                rows.popitem(last=False)
+
+    def forget_seen(self) -> None:
+        """Accept older rows again, because an administrator has restored the database."""
+        with self._lock:
+            self._seen.clear()
+            for table, rows in self._rejected.items():
+                self._rejected[table] = {row: cause for row, cause in rows.items() if cause != "outdated"}
+            self.sequence += 1
+            self._forgotten_at = self.sequence
+
+    def reject(self, row: RowId, cause: Cause) -> None:
+        with self._lock:
+            rows = self._rejected[row.table]
+            is_news = rows.get(row) != cause and (row in rows or len(rows) < MAX_REPORTED_ROWS)
+            if is_news:
+                rows[row] = cause
+        if is_news:
+            self._on_news()
+
+    def clear_rejections(self, rows: Iterable[RowId]) -> None:
+        with self._lock:
+            for row in rows:
+                self._rejected[row.table].pop(row, None)
+
+    @property
+    def problems(self) -> dict[RowId, Cause]:
+        """The rows that this server rejects."""
+        with self._lock:
+            return {row: cause for rows in self._rejected.values() for row, cause in rows.items()}
+
+    def describe(self) -> str | None:
+        return describe_rejected_rows(self.problems)

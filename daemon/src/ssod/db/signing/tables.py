@@ -1,0 +1,106 @@
+"""Lists the tables whose rows are signed: which columns a signature covers, and which rights a row has."""
+
+import hashlib
+from collections.abc import Callable, Iterator, Mapping
+from datetime import datetime
+from typing import Any, NamedTuple
+
+import msgspec
+from sqlalchemy import ColumnElement, LargeBinary, Table, func
+
+from ssod.core.crypto.envelope import KEY_ID_BYTES, CiphertextPlace
+from ssod.core.crypto.places import config_place, credential_place
+from ssod.core.ha.ledger import format_ledger_time
+from ssod.core.rights import RowId, row_right
+from ssod.db import schema as t
+from ssod.db.clock import as_utc
+
+# A row by the names of its columns.
+Columns = Mapping[Any, Any]
+# The encrypted values of a configuration or mapping, by field.
+Envelopes = Mapping[str, bytes]
+
+PRINCIPAL_COLUMNS = ("administrators", "users")
+# The flags of an application that decide who gets credentials, each with the value that allows more.
+_PERMISSIVE_FLAGS = {"tickets_allowed": True, "tickets_validated": False, "tickets_single_use": False}
+
+
+class ValueTable(NamedTuple):
+    table: Table
+    place: Callable[[str, str, str], CiphertextPlace]
+
+
+class SignedTable(NamedTuple):
+    """A signature covers the primary key and `columns`. `rights` returns the rights of a row that a server can withdraw, and gets
+    the row's own right. Configurations and mappings have `values`, and no rights, because there are too many for the ledger.
+    """
+
+    table: Table
+    columns: tuple[str, ...]
+    rights: Callable[[str, Columns], Iterator[str]] | None = None
+    values: ValueTable | None = None
+
+    @property
+    def key_columns(self) -> list[str]:
+        return self.table.primary_key.columns.keys()
+
+    @property
+    def signing_key_id(self) -> ColumnElement[bytes]:
+        """The key id in the envelope of the signature."""
+        return func.substr(self.table.c.signature, 2, KEY_ID_BYTES, type_=LargeBinary)
+
+    def row_id(self, row: Columns) -> RowId:
+        return RowId(self.table.name, tuple(str(row[name]) for name in self.key_columns))
+
+    def rights_of(self, row: Columns) -> frozenset[str]:
+        return frozenset(self.rights(row_right(self.row_id(row)), row)) if self.rights is not None else frozenset()
+
+    def hash_content(self, row: Columns) -> bytes:
+        content = [format_ledger_time(as_utc(row[name])) if isinstance(row[name], datetime) else row[name] for name in self.columns]
+        return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
+
+
+def principal_right(own_right: str, column: str, principal: str) -> str:
+    return f"{own_right}/{column}/{principal}"
+
+
+def _own_right(own_right: str, _row: Columns) -> Iterator[str]:
+    yield own_right
+
+
+def _sso_rights(own_right: str, row: Columns) -> Iterator[str]:
+    if row["disabled_at"] is None:
+        yield own_right
+
+
+def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
+    yield from (own_right, f"{own_right}/type/{row['type']}")
+    if row["enabled"]:
+        yield f"{own_right}/enabled"
+    yield from (f"{own_right}/flags/{flag}" for flag, value in _PERMISSIVE_FLAGS.items() if row["flags"].get(flag) == value)
+    yield from (principal_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
+
+
+def _unit_grant_rights(own_right: str, row: Columns) -> Iterator[str]:
+    yield from (own_right, f"{own_right}/{row['application']}/{row['config']}/{row['field']}")
+
+
+SSO_SWITCH = SignedTable(t.environment, ("disabled_at",), _sso_rights)
+SERVERS = SignedTable(t.server, ("address", "may_become_master", "enrolled_at"), _own_right)
+# Only revoked certificates are signed. A revocation counts even without a signature, because it grants nothing.
+REVOCATIONS = SignedTable(t.certificate, ("name", "expires_at", "revoked_at"))
+ROLE_MEMBERS = SignedTable(t.role_member, (), _own_right)
+APPLICATIONS = SignedTable(
+    t.application, ("description", "contact", "enabled", *PRINCIPAL_COLUMNS, "fields", "type", "flags"), _application_rights
+)
+UNIT_GRANTS = SignedTable(t.unit_credential, ("application", "config", "field"), _unit_grant_rights)
+CONFIGS = SignedTable(t.config, (), values=ValueTable(t.config_value, config_place))
+MAPPINGS = SignedTable(
+    t.mapping,
+    ("external_id", "position", "disabled_by_user", "disabled_by_administrator"),
+    values=ValueTable(t.mapping_value, credential_place),
+)
+
+SMALL_TABLES = (SSO_SWITCH, SERVERS, REVOCATIONS, ROLE_MEMBERS, APPLICATIONS, UNIT_GRANTS)
+LARGE_TABLES = (CONFIGS, MAPPINGS)
+SIGNED_TABLES = {each.table.name: each for each in (*SMALL_TABLES, *LARGE_TABLES)}

@@ -1,0 +1,154 @@
+"""Keeps this server's knowledge of signed rows up to date, and reports the rows that it rejects."""
+
+import asyncio
+import itertools
+from contextlib import suppress
+
+from ssod.access.authorizer import NO_ROLE_REQUIRED
+from ssod.common.ports import Call
+from ssod.core.access import Caller
+from ssod.core.ha.state import Mastership
+from ssod.core.ha.takeover import SYSTEM_CALLER
+from ssod.core.rights import CAUSE_DESCRIPTIONS, Cause, RowId
+from ssod.db.changes import Change
+from ssod.db.pagination import Key
+from ssod.db.signing.tables import LARGE_TABLES, SIGNED_TABLES
+from ssod.errors import AuditUnavailable, DatabaseUnavailable
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.rights.repository import RightsRepository
+from ssod.system.tasks import spawn_background_task
+
+# One check reads the small tables, and this many configurations and mappings. The next check continues there.
+ROWS_PER_CHECK = 200
+# After a check, wait at least this long (seconds), and at least CHECK_BACKOFF_FACTOR times its duration.
+MIN_CHECK_PAUSE_SECONDS = 0.5
+CHECK_BACKOFF_FACTOR = 20
+# A request for the status waits this long for a check (seconds). A table may be locked.
+CHECK_WAIT_SECONDS = 0.5
+# Seconds between two reads of the rows whose change was announced.
+FOLLOW_PAUSE_SECONDS = 0.25
+
+_OWN_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
+
+
+class RightsMonitor(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: RightsRepository) -> None:
+        super().__init__(context)
+        self._repository = repository
+        self._rights = context.node.rights
+        self._ledger_sync = context.ha.ledger_sync
+        self._feed = context.feed
+        self._warn = context.warn
+        self._news, self._announced = asyncio.Event(), asyncio.Event()
+        self._reported: dict[RowId, Cause] = {}
+        self._applied_withdrawals = self._rights.withdrawals
+        self._applied_key_ids: list[str] = []
+        self._changes: set[Change] = set()
+        self._cursors: dict[str, Key | None] = {}
+        self._check_task: asyncio.Task[None] | None = None
+        self._next_check_at = float("-inf")
+
+    def subscribe(self) -> None:
+        """Call this in the event loop, after the ledger and the keyring are read from the disk."""
+        loop = asyncio.get_running_loop()
+        self._applied_withdrawals, self._applied_key_ids = self._rights.withdrawals, self._node.held_key_ids
+        self._rights.subscribe(lambda: loop.call_soon_threadsafe(self._news.set))
+        self._feed.subscribe(self)
+
+    async def handle_news(self) -> None:
+        await self._news.wait()
+        self._news.clear()
+        await self.apply_news()
+
+    async def apply_news(self) -> None:
+        """Report rejected rows, spread own withdrawals, and check cached rights again if their basis has changed."""
+        self._report_rejected_rows()
+        withdrawals, key_ids, applied = self._rights.withdrawals, self._node.held_key_ids, self._applied_withdrawals
+        new = [right.split("/") for right, at in withdrawals.items() if applied.get(right) != at] if withdrawals != applied else []
+        has_new_keys = not set(key_ids) <= set(self._applied_key_ids)
+        self._applied_withdrawals, self._applied_key_ids = withdrawals, key_ids
+        if new:
+            await self._ledger_sync.publish_withdrawals()
+        if not self._rights.is_checked:
+            return
+        # Somebody may have put a row back before the withdrawal arrived here.
+        self._feed.invalidate([Change("unit-credential", "", "/".join(each[1:3])) for each in new if each[0] == "unit_credential"])
+        if new or has_new_keys:
+            with suppress(DatabaseUnavailable):  # everything is read again when the database is back
+                await self._authorizer.reload(None if has_new_keys else {each[1] for each in new if each[0] == "application"})
+        if has_new_keys:
+            await self._node_sync.sync()  # this checks the enrolments again
+
+    def _report_rejected_rows(self) -> None:
+        problems = self._rights.problems
+        self._reported = {row: cause for row, cause in self._reported.items() if row in problems}
+        permit = self._authorizer.authorize(_OWN_CALL, NO_ROLE_REQUIRED, audit="later")
+        with suppress(AuditUnavailable):  # the status reports that, and the next check tries again
+            for row, cause in sorted(problems.items() - self._reported.items()):
+                permit.audit("reject row", str(row), outcome=cause)
+                self._warn(f"the row {str(row)!r} of the SSO database is rejected: {CAUSE_DESCRIPTIONS[cause]}")
+                self._reported[row] = cause
+
+    async def check_in_background(self) -> None:
+        """One server is enough to find the rows that nobody uses. The others only check whether their findings are gone."""
+        if self._node.mastership is Mastership.ACTIVE or self._rights.problems:
+            await self.check_if_due()
+
+    async def check_if_due(self) -> None:
+        if not self._rights.is_checked or self._node.keyring is None or self._node.view.environment is None:
+            return
+        if self._check_task is None or self._check_task.done():
+            if self._node.clock.monotonic() < self._next_check_at:
+                return
+            self._check_task = spawn_background_task(self._check())
+        check = self._check_task
+        await asyncio.wait({check}, timeout=CHECK_WAIT_SECONDS)
+        if check.done():
+            check.result()  # if the task failed with an unexpected exception, raise it here
+
+    async def _check(self) -> None:
+        started, before = self._node.clock.monotonic(), self._rights.problems
+        try:
+            await self._executor(self._repository.check_small_tables)
+            if before:
+                await self._executor(self._repository.check_rejected_values)
+            for table in LARGE_TABLES:
+                name = table.table.name
+                page = await self._executor(self._repository.check_page, table, self._cursors.get(name), ROWS_PER_CHECK)
+                self._cursors[name] = page.last
+            if self._rights.problems != before:
+                await self._authorizer.reload()  # whoever edits the database announces nothing
+        except DatabaseUnavailable:
+            pass  # DatabasePoller reports this
+        finally:
+            ended = self._node.clock.monotonic()
+            self._next_check_at = ended + max(MIN_CHECK_PAUSE_SECONDS, CHECK_BACKOFF_FACTOR * (ended - started))
+        self._report_rejected_rows()
+
+    def invalidate(self, change: Change) -> None:
+        """If this server has seen a row, it must learn of each newer version, even if no program reads that."""
+        if not self._rights.is_checked or change.kind not in {"config", "mapping"}:
+            return
+        if not change.name or self._rights.seen(RowId(change.kind, (change.application, change.name))) is not None:
+            self._changes.add(change)
+            self._announced.set()
+
+    def on_connected(self) -> None:
+        """After a lost connection, a missing row may mean a restore that is still running. So do not read the rows again."""
+
+    def on_disconnected(self) -> None:
+        """See `on_connected`."""
+
+    async def follow_changes(self) -> None:
+        await self._announced.wait()
+        self._announced.clear()
+        changes, self._changes = self._changes, set()
+        for kind in ("config", "mapping"):
+            keys: set[Key] = {(each.application, each.name) for each in changes if each.kind == kind and each.name}
+            if applications := {each.application for each in changes if each.kind == kind and not each.name}:
+                keys |= {key for key in self._rights.seen_keys(kind) if not applications.isdisjoint({key[0], ""})}
+            remaining = iter(keys)
+            while batch := list(itertools.islice(remaining, ROWS_PER_CHECK)):
+                with suppress(DatabaseUnavailable):  # DatabasePoller reports this
+                    await self._executor(self._repository.follow_changes, SIGNED_TABLES[kind], batch)
+                await asyncio.sleep(FOLLOW_PAUSE_SECONDS)  # limits the load on the database while many rows change

@@ -1,0 +1,144 @@
+"""Goes through the signed rows of the SSO database: checks them, adopts them, and repairs them after a restore."""
+
+from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
+from typing import NamedTuple
+
+from sqlalchemy import Connection, delete, select, update
+
+from ssod.core.rights import RowId, Signature, Verdict, row_right
+from ssod.db.applications import without_withdrawn_rights
+from ssod.db.changes import Change, announce_changes
+from ssod.db.database import Repository
+from ssod.db.environment import read_environment
+from ssod.db.pagination import Key, KeyedRow, index_scan_transaction, read_rows_after_key, read_rows_by_keys
+from ssod.db.signing import tables
+from ssod.db.signing.rows import InspectedRow, NewSignature, inspect_rows, key_of, read_row_with_values, store_signatures
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
+
+# A page ends when its encrypted values have more than this size (bytes).
+MAX_PAGE_BYTES = 2 << 20
+
+
+class InspectedPage(NamedTuple):
+    """`checked` rows were read, and `failed` are those that do not count. `last` is None after the last row of the table."""
+
+    checked: int
+    failed: list[InspectedRow]
+    last: Key | None
+
+
+def _signed_only(table: SignedTable, rows: Sequence[KeyedRow]) -> list[KeyedRow]:
+    return [(key, row) for key, row in rows if table is not tables.REVOCATIONS or row.revoked_at is not None]
+
+
+def _inspect_small_table(connection: Connection, table: SignedTable) -> Iterator[InspectedRow]:
+    return inspect_rows(connection, table, _signed_only(table, [((), row) for row in connection.execute(select(table.table))]))
+
+
+def _change_of(table: SignedTable, row: Columns) -> Change:
+    match table.table.name:
+        case "application":
+            return Change("application", row["name"])
+        case "unit_credential":
+            return Change("unit-credential")
+        case "role_member":
+            return Change("role", name=row["role"])
+        case "config":
+            return Change("config", row["application"])
+        case "mapping":
+            return Change("mapping", row["application"])
+    return Change("sso" if table is tables.SSO_SWITCH else "environment")
+
+
+class RightsRepository(Repository):
+    def check_small_tables(self) -> None:
+        """Report the rows that fail, and stop reporting those that are gone."""
+        rejected = {row for row in self._database.rights.problems if SIGNED_TABLES[row.table].values is None}
+        with self._database.read_only_connection() as connection:
+            for table in tables.SMALL_TABLES:
+                for row, _, verdict in _inspect_small_table(connection, table):
+                    signer_of(connection).report(table, row, verdict)
+                    rejected.discard(table.row_id(row))
+        self._database.rights.clear_rejections(rejected)
+
+    def check_rejected_values(self) -> None:
+        """Check the rejected configurations and mappings again."""
+        with self._database.read_only_connection() as connection:
+            for row in self._database.rights.problems:
+                if (table := SIGNED_TABLES[row.table]).values is None:
+                    continue
+                if found := read_row_with_values(connection, table, row.key):
+                    signer_of(connection).check(table, *found)
+                else:
+                    self._database.rights.clear_rejections([row])
+
+    def check_page(self, table: SignedTable, after: Key | None, limit: int) -> InspectedPage:
+        """Check up to `limit` rows after the key `after`, even if the server does not check rights."""
+        failed, checked, size = [], 0, 0
+        with index_scan_transaction(self._database) as connection:
+            rows = read_rows_after_key(connection, table.table, table.key_columns, after, limit)
+            for each in inspect_rows(connection, table, _signed_only(table, rows)):
+                if signer_of(connection).report(table, each.row, each.verdict).cause is not None:
+                    failed.append(each)
+                checked, size = checked + 1, size + sum(map(len, each.values.values()))
+                if size > MAX_PAGE_BYTES:
+                    return InspectedPage(checked, failed, table.row_id(each.row).key)
+        return InspectedPage(checked, failed, rows[-1][0] if len(rows) == limit else None)
+
+    def follow_changes(self, table: SignedTable, keys: Collection[Key]) -> None:
+        """Learn the newest signatures of rows whose change was announced. A missing row was deleted."""
+        state = self._database.rights
+        read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.table.name, key) for key in keys)}
+        with index_scan_transaction(self._database) as connection:
+            signer = signer_of(connection)
+            for row in read_rows_by_keys(connection, table.table, keys):
+                del missing[row_id := table.row_id(row._mapping)]
+                if (signature := signer.inspect(table, row._mapping).signature) is not None:
+                    state.remember(row_id, signature, read_at, only_if_seen=True)
+        for row_id, seen in missing.items():
+            if seen is not None and seen.content:
+                state.remember(row_id, Signature(seen.signed_at + 1, b""), read_at, only_if_seen=True)
+
+    def adopt(self, table: SignedTable, rows: Sequence[InspectedRow]) -> None:
+        """Sign rows as they were read. If somebody has changed one since, it gets no valid signature."""
+        with index_scan_transaction(self._database) as connection:
+            read_environment(connection, lock=True)  # servers lock this to write, so none does until this ends
+            signer = signer_of(connection)
+            signer.skip_unseen()
+            if table.values is None:
+                stored = connection.execute(select(table.table)).all()
+            else:
+                stored = list(read_rows_by_keys(connection, table.table, [table.row_id(each.row).key for each in rows]))
+            signatures = {table.row_id(row._mapping): row.signature for row in stored}
+            unchanged = [each for each in rows if signatures.get(table.row_id(each.row), b"") == each.row["signature"]]
+            new = [NewSignature(row, signer.sign(table, row, row, values)["signature"]) for row, values, _ in unchanged]
+            store_signatures(connection, table, new)
+            announce_changes(connection, *(_change_of(table, each.row) for each in rows))
+
+    def repair(self, now: datetime, *, dry_run: bool) -> list[RowId]:
+        """Remove the withdrawn rights from the rows of a restored database. Returns these rows."""
+        repaired = []
+        with self._database.transaction() as connection:
+            read_environment(connection, lock=True)
+            for table in (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.UNIT_GRANTS):
+                for row, _, verdict in list(_inspect_small_table(connection, table)):
+                    row_id = table.row_id(row)
+                    # Leave a deleted application as it is. Getting it back may be the reason for the restore.
+                    if verdict.withdrawn and not (table is tables.APPLICATIONS and row_right(row_id) in verdict.withdrawn):
+                        repaired.append(row_id)
+                        if not dry_run:
+                            _remove_withdrawn_rights(connection, table, row, verdict, now)
+        if not dry_run:
+            self._database.rights.clear_rejections(repaired)
+        return repaired
+
+
+def _remove_withdrawn_rights(connection: Connection, table: SignedTable, row: Columns, verdict: Verdict, now: datetime) -> None:
+    if table in (tables.SSO_SWITCH, tables.APPLICATIONS):
+        new = without_withdrawn_rights(row, verdict.withdrawn) if table is tables.APPLICATIONS else {**row, "disabled_at": now}
+        connection.execute(update(table.table).filter_by(**key_of(table, row)).values(signer_of(connection).sign(table, new)))
+    else:
+        connection.execute(delete(table.table).filter_by(**key_of(table, row)))
+    announce_changes(connection, _change_of(table, row))

@@ -1,0 +1,34 @@
+"""Answers about the signed rows of the SSO database."""
+
+from typing import Annotated
+
+from ssod.core.rights import Cause
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer
+
+
+class RightsStatus(ApiAnswer, frozen=True, kw_only=True):
+    """`checked`: this server checks the signatures of rows. `ever_checked`: some server of the environment has done so.
+    `rejected`: how many rows this server rejects.
+    """
+
+    checked: bool
+    ever_checked: bool
+    rejected: int
+    sentence: str | None = None
+
+
+class RejectedRow(ApiAnswer, frozen=True, kw_only=True):
+    """`grants` says what the row gives once it is signed."""
+
+    table: str
+    name: str
+    cause: Annotated[Cause, EXTENSIBLE_ENUM_MARKER]
+    grants: list[str]
+
+
+class AdoptedRows(ApiAnswer, frozen=True, kw_only=True):
+    """`checked` rows were read for this page, and `rows` are those that failed. `next` is null after the last page."""
+
+    checked: int
+    rows: list[RejectedRow]
+    next: str | None
