@@ -66,7 +66,8 @@ def _parse_cursor(text: str) -> _Cursor:
 
 def _rejected_row_answer(table: SignedTable, failed: InspectedRow) -> RejectedRow:
     row, cause = table.row_id(failed.row), failed.verdict.cause or "unchecked"
-    return RejectedRow(table=row.table, name="/".join(row.key), cause=cause, grants=list(_describe_grants(row.table, failed.row)))
+    name = str(row.table)  # SQLAlchemy's names are a subclass of str, which msgspec cannot encode
+    return RejectedRow(table=name, name="/".join(row.key), cause=cause, grants=list(_describe_grants(name, failed.row)))
 
 
 def _describe_grants(table: str, row: Columns) -> Iterator[str]:
