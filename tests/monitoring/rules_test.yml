@@ -147,6 +147,18 @@ tests:
         eval_time: 3m
         exp_samples: [{labels: '{environment="database"}', value: 1}, {labels: '{environment="disk"}', value: 1}]
 
+  - name: a rejected row is reported after ten seconds, even if only one plain server knows it
+    interval: 3s
+    input_series:
+      - {series: 'ssod_rows_rejected{environment="prod",server="m1"}', values: "0x30"}
+      - {series: 'ssod_rows_rejected{environment="prod",server="s1"}', values: "0x9 1x9 0x10"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SsoRowsRejected", alertstate="firing"}', eval_time: 39s}
+      - expr: count by (server) (ALERTS{alertname="SsoRowsRejected", alertstate="firing"})
+        eval_time: 48s
+        exp_samples: [{labels: '{server="s1"}', value: 1}]
+      - {expr: 'ALERTS{alertname="SsoRowsRejected", alertstate="firing"}', eval_time: 75s}
+
   - name: a secret is old after a year. time() counts from the start of the test, so the secret was created long before
     interval: 1m
     input_series:

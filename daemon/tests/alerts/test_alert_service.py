@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 
 from simulation import ADMIN, Host, World
-from sqlalchemy import event, update
+from sqlalchemy import event, insert, update
 
 from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
@@ -16,6 +16,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertThresholds
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -150,6 +151,29 @@ def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
             await check_all(every)
         assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
         assert every[0].news[0].began_at == every[0].news[1].began_at
+
+    run(scenario)
+
+
+def test_plain_server_reports_a_rejected_row_whatever_the_database_says(run: Run) -> None:
+    """Somebody has recorded the event as sent, and then takes the database away."""
+
+    async def scenario(world: World) -> None:
+        _, s1 = every = await create_alerters(world, "m1", "s1")
+        with s1.host.database.transaction() as connection:
+            connection.execute(insert(t.told_event).values(event="SsoRowsRejected", subject="s1", value="", began_at=0))
+        row = RowId("config", ("app", "db"))
+        s1.host.node.rights.reject(row, "outdated")
+        await check_all(every)
+        assert sent_by_all(every) == []
+        s1.host.database.lost = True
+        for _ in range(3):
+            world.clock.seconds += 10
+            await check_all([s1])
+            assert sent_by_all(every) == [("SsoRowsRejected", "s1", True)]
+        s1.host.node.rights.clear_rejections([row])
+        await check_all([s1])
+        assert sent_by_all(every) == [("SsoRowsRejected", "s1", True), ("SsoRowsRejected", "s1", False)]
 
     run(scenario)
 

@@ -135,6 +135,16 @@ def test_not_backed_up(env: Environment, master: str, alerts: Alerts, runbook: O
     alerts.wait_until_false("SsoNotBackedUp")
 
 
+def test_rows_rejected(env: Environment, master: str, alerts: Alerts, runbook: OpenRunbook) -> None:
+    with alerts.expect_firing("SsoRowsRejected"):
+        env.sql(DATABASE, "INSERT INTO role_member (role, principal) VALUES ('sso_auditor', 'user:nobody')")
+    with runbook("rows-rejected") as book:
+        book.run(master, {"ssoctl rights check": 1})
+        env.ssh(master, "ssoctl role set sso_auditor")
+        book.run(master)
+    alerts.wait_until_false("SsoRowsRejected")
+
+
 def test_certificate_expires(env: Environment, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
     with alerts.expect_firing("SsoCertificateExpires"):
         reissue_certificate(env, standby, days=10)

@@ -3,6 +3,8 @@ in the database sends the notification.
 
 If the database itself is lost, servers cannot record events. Then only the server that was the master sends a notification, which
 says that this server cannot reach the database.
+
+Rejected rows are not recorded either: whoever forged them could also forge the record. Each server reports them itself.
 """
 
 from collections.abc import Callable
@@ -14,6 +16,7 @@ from ssod.core.alerts.alertmanager import AlertEvent
 from ssod.core.alerts.conditions import EnvironmentAlertFacts, LocalAlertFacts, evaluate_alert_conditions
 from ssod.core.alerts.kinds import (
     ALERT_DATABASE_UNREACHABLE,
+    ALERT_ROWS_REJECTED,
     AlertCondition,
     AlertNotification,
     AlertStartTimes,
@@ -46,9 +49,9 @@ class AlertService:
         self._thresholds = thresholds
         self._send = send
         self._active_since: AlertStartTimes = {}
-        self._outage_since: AlertStartTimes = {}
-        # The time at which the database was lost. None if this server has not notified people of the loss.
-        self._outage_notified_at: datetime | None = None
+        # For the events that are not recorded in the database: since when each is active, and when its beginning was sent.
+        self._unrecorded_since: dict[str, AlertStartTimes] = {}
+        self._unrecorded_sent_at: dict[str, datetime] = {}
         # The last findings for which nothing was left to send. While the findings stay the same, do not ask the database again.
         self._settled: tuple[AlertCondition, ...] | None = None
         # The time at which the database became reachable (monotonic seconds). Before that, no master could confirm its mastership.
@@ -58,7 +61,11 @@ class AlertService:
 
     async def check_and_notify(self) -> None:
         """Check once which events are active, and send the notifications that are due."""
-        if self._check_database_outage():
+        state = self._node.state
+        is_database_lost = state.database_error is not None
+        self._notify_without_database(ALERT_ROWS_REJECTED, is_active=bool(self._node.rights.problems))
+        self._notify_without_database(ALERT_DATABASE_UNREACHABLE, is_active=is_database_lost, may_send=state.master == state.server)
+        if is_database_lost:
             self._active_since, self._settled, self._reachable_since = (
                 {},
                 None,
@@ -70,22 +77,17 @@ class AlertService:
         except DatabaseUnavailable:
             return  # the database poller reports that the database is lost
 
-    def _check_database_outage(self) -> bool:
-        """Return whether the database is lost. If this server was the master, send a notification when the database is lost, and
-        another one when the database is back.
-        """
-        node = self._node
-        now, lost = node.clock.now(), node.state.database_error is not None
-        subject = node.state.server
-        condition = AlertCondition(ALERT_DATABASE_UNREACHABLE, subject, lost)
-        self._outage_since, stable = debounce_alerts(self._outage_since, [condition], now.monotonic, self._thresholds)
-        if lost and stable and self._outage_notified_at is None and node.state.master == subject:
-            self._outage_notified_at = now.utc
-            self._send(AlertEvent(ALERT_DATABASE_UNREACHABLE, subject, "", now.utc, None))
-        elif not lost and self._outage_notified_at is not None:
-            started, self._outage_notified_at = self._outage_notified_at, None
-            self._send(AlertEvent(ALERT_DATABASE_UNREACHABLE, subject, "", started, now.utc))
-        return lost
+    def _notify_without_database(self, event: str, *, is_active: bool, may_send: bool = True) -> None:
+        """Send the beginning or the end of an event about this server, if it is due. Only this process remembers that."""
+        now, subject = self._node.clock.now(), self._node.state.server
+        self._unrecorded_since[event], stable = debounce_alerts(
+            self._unrecorded_since.get(event, {}), [AlertCondition(event, subject, is_active)], now.monotonic, self._thresholds
+        )
+        if is_active and stable and may_send and event not in self._unrecorded_sent_at:
+            self._unrecorded_sent_at[event] = now.utc
+            self._send(AlertEvent(event, subject, "", now.utc, None))
+        elif not is_active and event in self._unrecorded_sent_at:
+            self._send(AlertEvent(event, subject, "", self._unrecorded_sent_at.pop(event), now.utc))
 
     async def _check_conditions(self) -> None:
         node = self._node

@@ -43,6 +43,7 @@ SERIES = {
         'ssod_database_losses{environment="%s",server="m1"}': ("0", "1"),
         'ssod_secrets_missing{environment="%s",server="m1"}': ("0", "0"),
     },
+    "SsoRowsRejected": {'ssod_rows_rejected{environment="%s",server="s1"}': ("0", "1")},
     "SsoCertificateExpires": {'ssod_certificate_days_left{environment="%s",server="s1"}': ("90", "20")},
     "SsoMasterReplaced": {
         'ssod_takeover_timestamp_seconds{environment="%s",server="m1"}': ("-1000", "1000000"),

@@ -39,6 +39,7 @@ ALERT_NO_STANDBY = "SsoNoPromotableStandby"
 ALERT_NOT_BACKED_UP = "SsoNotBackedUp"
 ALERT_KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
 ALERT_ROLLED_BACK = "SsoRolledBack"
+ALERT_ROWS_REJECTED = "SsoRowsRejected"
 ALERT_CERTIFICATE_EXPIRES = "SsoCertificateExpires"
 ALERT_SECRET_OLD = "SsoSecretOld"  # noqa: S105  the name of an event
 ALERT_MASTER_REPLACED = "SsoMasterReplaced"
@@ -117,6 +118,13 @@ ALERT_KINDS = {
         "the SSO database or a server of {environment} was rolled back",
         "`ssoctl status` says what is lost. `ssoctl database repair` writes it back.",
         "rolled-back",
+    ),
+    ALERT_ROWS_REJECTED: AlertKind(
+        AlertSeverity.CRITICAL,
+        10,
+        "{server} of {environment} rejects rows of the SSO database",
+        "Somebody may have written to the database to get a secret. Run `ssoctl rights check` on that server.",
+        "rows-rejected",
     ),
     ALERT_CERTIFICATE_EXPIRES: AlertKind(
         AlertSeverity.WARNING,
