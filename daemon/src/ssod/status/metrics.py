@@ -55,6 +55,8 @@ class _NodeMetricsCollector(Collector):
                 "How many master secrets this server lacks.",
                 len(node.view.rollback.missing_key_ids(node.keyring)),
             ),
+            ("ssod_rights_checked", "Whether this server checks the signatures of rights.", node.rights.is_checked),
+            ("ssod_rows_rejected", "How many rows of the SSO database this server rejects.", len(node.rights.problems)),
             (
                 "ssod_backed_up",
                 "Whether the current secret has a verified backup.",

@@ -88,10 +88,20 @@ class StatusPage(ServiceBase):
         node = self._node
         if node.certificate.removal_message or not node.health.can_decrypt or not node.health.can_encrypt or not node.is_attached:
             return "alarm"
-        age_warning = health_messages.secret_age_warning(node.keyring, node.clock.now())
-        has_problem = node.health.audit_problem or node.seal.problem or node.memory.problem
-        has_warning = unfit or has_problem or node.health.certificate_warning() or age_warning
-        return "warning" if self.additional_problems() or has_warning else "well"
+        warnings = (
+            unfit,
+            self.additional_problems(),
+            node.health.audit_problem,
+            node.seal.problem,
+            node.memory.problem,
+            node.view.ledger_problem,
+            node.view.rollback.describe(node.keyring),
+            node.rights.problems,
+            node.ledger.has_checked_rights and not node.rights.is_checked,
+            node.health.certificate_warning(),
+            health_messages.secret_age_warning(node.keyring, node.clock.now()),
+        )
+        return "warning" if any(warnings) else "well"
 
     def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:
         """The last lines of this server's audit log, newest first. If the caller has no right to see them: None, and the reason."""

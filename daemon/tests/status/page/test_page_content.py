@@ -10,6 +10,7 @@ from collections.abc import Callable
 import pytest
 from api_requests import Files
 from browser_page import PHONE, BrowserPage
+from db_connect import connect_with_long_timeouts
 from page_servers import FleetFactory, at
 from playwright.sync_api import expect
 from postgres import Postgres
@@ -170,6 +171,19 @@ def test_light_and_dark_schemes_have_enough_contrast(healthy: Fleet, open_page: 
             for selector in ("#word", "#sentence", "dt", "dd", "th", "td", "td span.well", ".note, footer p"):
                 assert view.contrast(selector) >= 4.5, (scheme, level, selector)
     assert len(grounds) == 2
+
+
+def test_page_warns_of_a_rejected_row(fleet: FleetFactory, open_page: OpenPage) -> None:
+    ready = fleet("m1")
+    view = open_page(at(ready["m1"]))
+    view.expect_title_prefix("\u2714 attached")
+    assert re.search(r"rights\s+checked", view.page.inner_text("#server"))
+    engine = connect_with_long_timeouts(ready.url)
+    with engine.begin() as connection:
+        connection.exec_driver_sql("INSERT INTO role_member (role, principal) VALUES ('sso_auditor', 'user:eve')")
+    engine.dispose()
+    view.expect_title_prefix("! attached")
+    view.expect_text("#server", "1: see ssoctl rights check")
 
 
 def test_html_in_names_is_shown_as_text(healthy: Fleet, open_page: OpenPage, issued: Callable[..., Files]) -> None:
