@@ -51,6 +51,7 @@ COMMANDS_BY_HELP_PANEL = {
     },
     "Administration": {
         "role": ("server.roles", "app"),
+        "rights": ("server.rights", "app"),
         "audit": ("server.audit", "app"),
         "sso": ("server.sso", "app"),
         "database": ("secret.database", "app"),

@@ -12,7 +12,12 @@ from ssod.cli.common.errors import CliError, SsodUnreachable, UnexpectedResponse
 from ssod.cli.common.output import abbreviate_list, echo
 from ssod.cli.common.session import get_session
 from ssod.cli.fast.nagios import sanitize_nagios_output
-from ssod.cli.server.status_tables import has_no_takeover_candidate, is_server_silent, stale_reports_warning
+from ssod.cli.server.status_tables import (
+    has_no_takeover_candidate,
+    is_server_silent,
+    stale_reports_warning,
+    unchecked_rights_warning,
+)
 from ssod.schemas.status import Environment, Status, ThisServer
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
@@ -63,6 +68,7 @@ def check_health(
 
 def find_health_problems(status: Status, certificate_days: int, now: datetime) -> Iterator[HealthFinding]:
     yield from _local_server_findings(status)
+    yield from _rights_findings(status)
     yield from _certificate_health_findings(status.server, certificate_days)
     if not status.database.reachable:
         yield HealthFinding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
@@ -87,6 +93,16 @@ def _local_server_findings(status: Status) -> Iterator[HealthFinding]:
         yield HealthFinding(Health.WARNING, server.memory_problem)
     if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
         yield HealthFinding(Health.CRITICAL, status.rollback.sentence)
+
+
+def _rights_findings(status: Status) -> Iterator[HealthFinding]:
+    rights = status.rights
+    if rights is None:
+        return
+    if rights.sentence is not None and status.server.can_encrypt:  # otherwise the server's sentence has it
+        yield HealthFinding(Health.CRITICAL, rights.sentence)
+    if rights.ever_checked and not rights.checked:  # before the first check, an upgrade is in progress
+        yield HealthFinding(Health.WARNING, f"rights are not checked: {unchecked_rights_warning(rights)}")
 
 
 def _certificate_health_findings(server: ThisServer, warning_days: int) -> Iterator[HealthFinding]:

@@ -3,11 +3,20 @@
 from pathlib import Path
 from typing import Annotated
 
+import msgspec
 import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.options import AsJson, Yes
-from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table
+from ssod.cli.common.output import (
+    abbreviate_list,
+    echo,
+    print_indented_json,
+    print_json_or_table,
+    print_json_or_text,
+    print_table,
+    warn,
+)
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
@@ -21,6 +30,7 @@ from ssod.schemas.status import Status
 app = typer.Typer(no_args_is_help=True, help="Enrol and remove servers, and revoke certificates.")
 
 LIST_SERVERS_COMMAND = "ssoctl servers list"
+HINT_SIGN_ENROLMENT = "run `ssoctl servers enrol` on the master, or on another server that has the keyring"
 ServerName = Annotated[str, typer.Argument(metavar="NAME", help="The server's name, as in its certificate.")]
 
 
@@ -34,6 +44,9 @@ def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
         return
     environment = client.get(api_path("status"), Status).document.environment
     print_table(servers_table(response.document.servers, environment))
+    if unsigned := [each.name for each in response.document.servers if each.signed is False]:
+        warn(f"the enrolment of {abbreviate_list(unsigned)} is not signed, so servers that check rights ignore it")
+        warn(f"if you know the server and its address, {HINT_SIGN_ENROLMENT}")
 
 
 @app.command()
@@ -54,6 +67,9 @@ def enrol(
         Server,
         ChangeStep(f"server {name} was enrolled", LIST_SERVERS_COMMAND),
     )
+    if not msgspec.json.decode(response.raw).get("signed", True):  # an older ssod does not send this field
+        warn(f"this server has no keyring, so it cannot sign the enrolment of {name}")
+        warn(f"if the environment has a master secret already, {HINT_SIGN_ENROLMENT}")
     if as_json:
         print_indented_json(response.raw)
         return

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.core.ha import staleness
+from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
 from ssod.schemas.status import Environment, Sealing, Status, ThisServer
 
@@ -37,9 +38,28 @@ def status_table(status: Status) -> Table:
     if status.rollback is not None:
         rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
         rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
-    rows += _environment_status_rows(environment) + _takeover_status_rows(status)
+    rows += _rights_status_rows(status.rights) + _environment_status_rows(environment) + _takeover_status_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
+
+
+def unchecked_rights_warning(rights: RightsStatus) -> str:
+    """For a server that does not check rights."""
+    danger = "whoever can write to the SSO database can get values and the keyring"
+    if rights.ever_checked:
+        return f"{danger}. The check was on before: see docs/operations/signed-rights.md"
+    return f"{danger}. Upgrade all servers and run site.yml"
+
+
+def _rights_status_rows(rights: RightsStatus | None) -> list[tuple[str, str | None]]:
+    if rights is None:  # an older ssod
+        return []
+    rows: list[tuple[str, str | None]] = [
+        ("rights", "checked") if rights.checked else ("RIGHTS NOT CHECKED", unchecked_rights_warning(rights))
+    ]
+    if rights.rejected:
+        rows.append(("ROWS REJECTED", f"{rights.rejected:,}: see `ssoctl rights check` and docs/runbooks/rows-rejected.md"))
+    return rows
 
 
 def has_no_takeover_candidate(status: Status) -> bool:
