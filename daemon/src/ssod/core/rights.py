@@ -1,4 +1,4 @@
-"""Decides whether a row of the SSO database counts (docs/internals/adr/0015), and which rights a change withdraws."""
+"""Decides whether a row of the SSO database counts (docs/internals/adr/0016), and which rights a change withdraws."""
 
 from collections import Counter
 from collections.abc import Collection, Mapping

@@ -43,7 +43,7 @@ class AdoptionService(ServiceBase):
             # There may be a million configurations and mappings, so a page of them gets one line.
             subjects = [f"{len(rows)} from {rows[0].name} to {rows[-1].name}"] if table.values else [each.name for each in rows]
             for subject in subjects:
-                permit.audit("adopt row", f"{table.table.name} {subject}", keyring.current.id.hex())
+                permit.audit("adopt row", f"{table.name} {subject}", keyring.current.id.hex())
             await self._executor(self._repository.adopt, table, page.failed)
             if table.values is None:
                 await self._node_sync.sync_and_wait()
@@ -66,8 +66,7 @@ def _parse_cursor(text: str) -> _Cursor:
 
 def _rejected_row_answer(table: SignedTable, failed: InspectedRow) -> RejectedRow:
     row, cause = table.row_id(failed.row), failed.verdict.cause or "unchecked"
-    name = str(row.table)  # SQLAlchemy's names are a subclass of str, which msgspec cannot encode
-    return RejectedRow(table=name, name="/".join(row.key), cause=cause, grants=list(_describe_grants(name, failed.row)))
+    return RejectedRow(table=row.table, name="/".join(row.key), cause=cause, grants=list(_describe_grants(row.table, failed.row)))
 
 
 def _describe_grants(table: str, row: Columns) -> Iterator[str]:
@@ -86,6 +85,8 @@ def _describe_grants(table: str, row: Columns) -> Iterator[str]:
             yield f"{row['unit']} gets {row['application']}/{row['config']}/{row['field']} as {row['credential']}"
         case "application":
             yield f"{'enabled' if row['enabled'] else 'disabled'}, of the type {row['type']}"
+            if isinstance(flags := row["flags"], dict) and flags.get("tickets_allowed"):
+                yield f"allows tickets{'' if flags.get('tickets_validated', True) else ', and does not validate them'}"
             for kind, principals in (("administrator", row["administrators"]), ("user", row["users"])):
                 # A forged row may have any JSON here, and ssod would take each item of it for a principal.
                 yield from (f"{kind} {each}" for each in (principals if isinstance(principals, Iterable) else [principals]))

@@ -113,7 +113,7 @@ class RightsMonitor(ServiceBase):
             if before:
                 await self._executor(self._repository.check_rejected_values)
             for table in LARGE_TABLES:
-                name = table.table.name
+                name = table.name
                 page = await self._executor(self._repository.check_page, table, self._cursors.get(name), ROWS_PER_CHECK)
                 self._cursors[name] = page.last
             if self._rights.problems != before:

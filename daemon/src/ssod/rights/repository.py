@@ -38,7 +38,7 @@ def _inspect_small_table(connection: Connection, table: SignedTable) -> Iterator
 
 
 def _change_of(table: SignedTable, row: Columns) -> Change:
-    match table.table.name:
+    match table.name:
         case "application":
             return Change("application", row["name"])
         case "unit_credential":
@@ -90,7 +90,7 @@ class RightsRepository(Repository):
     def follow_changes(self, table: SignedTable, keys: Collection[Key]) -> None:
         """Learn the newest signatures of rows whose change was announced. A missing row was deleted."""
         state = self._database.rights
-        read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.table.name, key) for key in keys)}
+        read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.name, key) for key in keys)}
         with index_scan_transaction(self._database) as connection:
             signer = signer_of(connection)
             for row in read_rows_by_keys(connection, table.table, keys):

@@ -14,6 +14,7 @@ from ssod.core.ha.ledger import format_ledger_time
 from ssod.core.rights import RowId, row_right
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
+from ssod.schemas.applications import Flags
 
 # A row by the names of its columns.
 Columns = Mapping[Any, Any]
@@ -41,6 +42,10 @@ class SignedTable(NamedTuple):
     values: ValueTable | None = None
 
     @property
+    def name(self) -> str:
+        return str(self.table.name)  # SQLAlchemy's subclass of str cannot be written as JSON
+
+    @property
     def key_columns(self) -> list[str]:
         return self.table.primary_key.columns.keys()
 
@@ -50,7 +55,7 @@ class SignedTable(NamedTuple):
         return func.substr(self.table.c.signature, 2, KEY_ID_BYTES, type_=LargeBinary)
 
     def row_id(self, row: Columns) -> RowId:
-        return RowId(self.table.name, tuple(str(row[name]) for name in self.key_columns))
+        return RowId(self.name, tuple(str(row[name]) for name in self.key_columns))
 
     def rights_of(self, row: Columns) -> frozenset[str]:
         return frozenset(self.rights(row_right(self.row_id(row)), row)) if self.rights is not None else frozenset()
@@ -77,7 +82,8 @@ def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
     yield from (own_right, f"{own_right}/type/{row['type']}")
     if row["enabled"]:
         yield f"{own_right}/enabled"
-    yield from (f"{own_right}/flags/{flag}" for flag, value in _PERMISSIVE_FLAGS.items() if row["flags"].get(flag) == value)
+    flags = msgspec.structs.asdict(Flags()) | row["flags"]
+    yield from (f"{own_right}/flags/{flag}" for flag, value in _PERMISSIVE_FLAGS.items() if flags[flag] == value)
     yield from (principal_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
 
 
@@ -103,4 +109,4 @@ MAPPINGS = SignedTable(
 
 SMALL_TABLES = (SSO_SWITCH, SERVERS, REVOCATIONS, ROLE_MEMBERS, APPLICATIONS, UNIT_GRANTS)
 LARGE_TABLES = (CONFIGS, MAPPINGS)
-SIGNED_TABLES = {each.table.name: each for each in (*SMALL_TABLES, *LARGE_TABLES)}
+SIGNED_TABLES = {each.name: each for each in (*SMALL_TABLES, *LARGE_TABLES)}
