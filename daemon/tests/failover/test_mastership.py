@@ -230,11 +230,11 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
-        m1.application_repository.put(APP, None)
         with pytest.raises(NotMaster):
             await m1.secret.generate(ADMIN)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         environment = await m1.secret.generate(ADMIN)
+        m1.application_repository.put(APP, None)
         sealed_keyring = m1.sealed_keyring()
         assert sealed_keyring is not None
         assert sealed_keyring.current.id == environment.current_key_id

@@ -445,6 +445,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
     """If the database has values under that secret, servers report it as missing, and keep it if they get it again."""
 
     async def scenario(world: World) -> None:
+        world.checks_rights = False  # signed rows need the secret too (rights/test_signatures_in_rotation.py)
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         old = m1.node.keyring_for_decryption()

@@ -14,6 +14,8 @@ from pki import Authority
 from servers import Fleet, Server
 from waiting import wait_for
 
+from ssod.core.crypto.x509 import public_key_hash
+
 ROOT = issue("Corp Root", ca=True)
 ISSUING = issue("Corp Issuing CA", ROOT, ca=True)
 # The additional certificates in server.pem, and the content of ca.pem.
@@ -37,6 +39,10 @@ def fleet(tmp_path: Path, authority: Authority) -> Iterator[Fleet]:
     for server in made.servers:
         names = [x509.DNSName(f"{server.name}.corp.example"), x509.DNSName(server.name.upper())]
         install(server, issue(server.name, ISSUING, names=names), *LAYOUTS[server.name])
+        with (tmp_path / "server-keys").open("a") as keys:
+            keys.write(f"{public_key_hash(x509.load_pem_x509_certificate(server.files[0].read_bytes()))} {server.name}\n")
+        files = f'certificate = "{server.files[0]}"\nkey = "{server.files[1]}"\nca = "{server.ca}"'
+        server.configure("tls", f'{files}\nserver_keys = "{keys.name}"')
     try:
         made.make_ready()
         yield made

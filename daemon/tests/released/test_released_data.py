@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import shutil
+import signal
 import socket
 import sys
 from collections.abc import Iterator
@@ -19,10 +20,11 @@ import yaml
 from comparison import RELEASES
 from host_paths import from_placeholders
 from metric_labels import labels
-from servers import Server
+from servers import Server, adopt_rights
 from sqlalchemy import NullPool, create_engine, text
 from waiting import wait_for
 
+from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.failover.repository import read_standby_reports
 
 ENVIRONMENTS = [released for release in RELEASES for released in sorted(release.glob("*/"))]
@@ -87,11 +89,21 @@ def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> It
             server.stop()
 
 
+def adopt_and_check_rights(server: Server) -> None:
+    """Do what site.yml does at the end of an upgrade."""
+    assert adopt_rights(server) == SIGNED_TABLES.keys()
+    server.config.write_text("check_rights = true\n" + server.config.read_text())
+    server.send(signal.SIGHUP)
+    wait_for(lambda: server.ok("GET", "/v1/status")["rights"]["ever_checked"], "the server checks rights")
+
+
 @pytest.fixture(scope="module", params=ENVIRONMENTS, ids=environment_id)
 def released(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
-    """An environment that several tests share. They must not change its values."""
+    """An environment after its upgrade, with checked rights. Several tests share it, and must not change its values."""
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
+        adopt_and_check_rights(shared.server)
         yield shared
+        assert shared.server.ok("GET", "/v1/status")["rights"]["rejected"] == 0
 
 
 @pytest.fixture(scope="module", params=WITH_STANDBYS, ids=environment_id)
@@ -224,6 +236,7 @@ def test_a_sealed_cache_opens_and_has_its_age(with_standbys: ReleasedEnvironment
 
 def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnvironment) -> None:
     released = unshared
+    test_every_configuration_and_credential_is_what_was_stored(released)  # before the adoption too
     for application in released.server.ok("GET", "/v1/applications")["applications"]:
         released.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
     released.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})

@@ -253,6 +253,16 @@ def back_up(server: Server) -> bytes:
     return base64.b64decode(backup)
 
 
+def adopt_rights(server: Server) -> set[str]:
+    """Sign the rows that no server has written. Returns their tables."""
+    tables, after = set(), None
+    while True:
+        page = server.ok("POST", "/v1/rights/adopt", {"after": after})
+        tables |= {row["table"] for row in page["rows"]}
+        if (after := page["next"]) is None:
+            return tables
+
+
 def make_ready(server: Server) -> bytes:
     """Make `server` the master of a new environment with a secret, and back it up. Returns the backup."""
     server.enrol()

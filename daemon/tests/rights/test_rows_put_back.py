@@ -1,0 +1,170 @@
+"""A row that is put back has no right that was taken away, and honest changes never look like that."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import timedelta
+
+import pytest
+from rights_fixtures import ANN, BOB, adopt, assert_filled, fill, put_application, put_value, read_value
+from simulation import ADMIN, World
+from simulation_fixtures import Run
+from sqlalchemy import select
+from timeline import Timeline
+
+from ssod.core.rights import RowId
+from ssod.db.changes import Change
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import APPLICATIONS
+from ssod.errors import ApplicationDisabled, Forbidden, RowNotTrusted
+
+
+def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) -> None:
+    """A plain server removes Bob while the master is down. A standby keeps that, and passes it on."""
+
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, m2, s1, _ = await timeline.begin("m1", "m2", "s1", "s2")
+        await fill(m1)
+        night = timeline.snapshot()
+        timeline.stop("m1")
+        await put_application(s1, "store", "user:ann")
+        await timeline.poll(s1)
+        timeline.stop("s1")
+        timeline.restore_database(night)
+        await timeline.promote(m2 := await timeline.start("m2"))
+        s2 = await timeline.start("s2")
+        assert await read_value(s2, ANN) == "first"
+        with pytest.raises(Forbidden):
+            await read_value(s2, BOB)
+        assert s2.node.rights.problems == {RowId("application", ("store",)): "withdrawn"}
+        assert (await m2.repair.repair(ADMIN, dry_run=True)).repaired == ["the withdrawal of rights in application store"]
+        assert (await m2.repair.repair(ADMIN, dry_run=False)).changed
+        assert not (await m2.repair.repair(ADMIN, dry_run=False)).changed
+        assert (await m2.applications.get(ADMIN, "store")).users == ("user:ann",)
+        await assert_filled(s2)
+
+    run(scenario)
+
+
+def test_a_tightened_setting_that_is_put_back_disables_the_application(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        await put_application(m1, "erp", "user:ann", kind="individual", tickets_allowed=True)
+        night = timeline.snapshot()
+        await put_application(m1, "erp", "user:ann", kind="individual", tickets_allowed=False)
+        timeline.restore_database(night)
+        await m1.authorizer.reload()
+        with pytest.raises(ApplicationDisabled):
+            await m1.tickets.issue(ANN, "erp")
+
+    run(scenario)
+
+
+def test_a_deleted_application_comes_back_from_a_restore_only_by_an_adoption(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        night = timeline.snapshot()
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        timeline.restore_database(night)
+        await m1.repair.repair(ADMIN, dry_run=False)
+        with pytest.raises(Forbidden):
+            await read_value(m1)
+        assert [(row.name, row.cause) for row in await adopt(m1)] == [("store", "withdrawn")]
+        await assert_filled(m1)
+
+    run(scenario)
+
+
+def test_a_forged_row_cannot_hide_the_real_one_from_a_removal(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        night = timeline.snapshot()
+        timeline.sql("UPDATE application SET signature = NULL WHERE name = 'store'")
+        assert "the row that was rejected is replaced" in await put_application(m1, "store", "user:ann")
+        timeline.restore_database(night)
+        await m1.authorizer.reload()
+        with pytest.raises(Forbidden):
+            await read_value(m1, BOB)
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("change", ["write", "delete"])
+def test_a_server_follows_the_changes_of_a_value_that_it_has_read(run: Run, change: str) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        await fill(m1)
+        await assert_filled(s1)
+        night = timeline.snapshot()
+        await (put_value(m1, "second") if change == "write" else m1.configs.delete(ADMIN, "store", "in", dry_run=False))
+        s1.rights_monitor.invalidate(Change("config", "store", "in"))
+        await s1.rights_monitor.follow_changes()
+        timeline.restore_database(night)
+        with pytest.raises(RowNotTrusted, match="older than a version that this server has seen"):
+            await read_value(s1)
+        await m1.repair.repair(ADMIN, dry_run=False)
+        await assert_filled(s1)
+
+    run(scenario)
+
+
+def test_a_server_whose_clock_is_behind_can_grant_a_right_again(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        await fill(m1)
+        await assert_filled(s1)
+        await m1.roles.replace_members(ADMIN, "sso_auditor", [], dry_run=False)
+        await put_application(m1, "store", "user:bob")
+        await timeline.settle()
+        world.clock.start_time -= timedelta(days=400)
+        await put_value(s1, "second")
+        await put_application(s1, "store", "user:ann")
+        await s1.roles.replace_members(ADMIN, "sso_auditor", ["user:ann"], dry_run=False)
+        await timeline.settle()
+        await assert_filled(m1, "second")
+
+    run(scenario)
+
+
+def test_a_row_that_was_read_just_before_a_change_is_not_reported(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        await fill(m1)
+        with m1.database.read_only_connection() as connection:
+            signer = signer_of(connection)
+            row = connection.execute(select(APPLICATIONS.table).filter_by(name="store")).mappings().one()
+        await put_application(m1, "store", "user:ann")
+        assert signer.check(APPLICATIONS, row).cause is None
+        with m1.database.read_only_connection() as connection:
+            assert signer_of(connection).check(APPLICATIONS, row).cause == "withdrawn"
+
+    run(scenario)
+
+
+def test_writers_and_readers_at_the_same_time_raise_no_alarm(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await fill(m1)
+
+        async def write() -> None:
+            for number in range(20):
+                await put_value(m1, str(number))
+                await put_application(m1, "store", "user:ann", f"user:{number}")
+
+        writing = asyncio.create_task(write())
+        while not writing.done():
+            for host in (m1, s1):
+                await asyncio.gather(host.authorizer.reload(), read_value(host), host.exporter.export_page(ADMIN, None))
+                assert host.node.rights.problems == {}
+        await writing
+
+    run(scenario)
