@@ -94,6 +94,7 @@ class Followers:
         statement = f"DELETE FROM server WHERE name LIKE 'more%'; COPY server ({columns}) FROM STDIN"  # noqa: S608
         psql = "runuser -u postgres -- psql -qAtv ON_ERROR_STOP=1 sso -c"
         self._env.ssh(DATABASE, f'{psql} "{statement}"', stdin=rows.encode())
+        self._env.ssh(MASTERS[0], "ssoctl rights adopt --yes")
         # The Ansible role `database` lets each server of the inventory connect with its certificate. Allow the simulated ones too.
         self._env.ssh(DATABASE, f'echo "sso /^more ssod" >> "$({psql} "SHOW ident_file")" && {psql} "SELECT pg_reload_conf()"')
         wanted = len(self.names) + len(MASTERS)

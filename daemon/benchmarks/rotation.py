@@ -27,11 +27,11 @@ import psycopg  # noqa: E402
 from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
-from servers import IDENTITY, OWN_GROUP, Server, make_ready  # noqa: E402
+from servers import IDENTITY, OWN_GROUP, Server, adopt_rights, make_ready  # noqa: E402
 
+from ssod.core.crypto.places import credential_place  # noqa: E402
 from ssod.core.crypto.secretbytes import SecretBytes  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
-from ssod.mappings.service import credential_place  # noqa: E402
 from ssod.seal.keys import FILE, InMemorySealingKey  # noqa: E402
 from ssod.seal.sealed_file import SealedCopy  # noqa: E402
 
@@ -61,6 +61,7 @@ def fill(server: Server, url: str, count: int) -> None:
                 )
                 copy.write_row(("people", principal, "password", keyring.current.id, sealed))
         connection.commit()
+        adopt_rights(server)
         connection.autocommit = True
         cursor.execute("VACUUM ANALYZE")
 

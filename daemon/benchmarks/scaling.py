@@ -34,7 +34,7 @@ from holdfast import FIFTY, pid_of  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from processes import cpu_seconds, resident_mb, running  # noqa: E402
-from servers import OWN_GROUP, Server, back_up  # noqa: E402
+from servers import OWN_GROUP, Server, adopt_rights, back_up  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
 from ssod.core.crypto.envelope import envelope_from_text, read_envelope_key_id  # noqa: E402
@@ -157,6 +157,7 @@ class SimulatedServers:
         with psycopg.connect(_url_of(self._master)) as connection, connection.cursor().copy(statement) as copy:
             for name in self._names:
                 copy.write_row((name, "127.0.0.1:9", False, "2026-01-01"))
+        adopt_rights(self._master)
         wait_for(lambda: len(self._master.ok("GET", "/v1/status")["servers"]) > self.count, "the master knows them", 30)
 
     def attach(self, stack: contextlib.ExitStack) -> float:
