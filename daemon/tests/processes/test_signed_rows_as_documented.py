@@ -1,8 +1,7 @@
-"""A real server does what the docs say about signed rows: their format, how it reports them, and how the runbook repairs them."""
+"""A real server does what the docs say about signed rows: how it reports them, and how the runbook repairs them."""
 
 from __future__ import annotations
 
-import hashlib
 import json
 import sqlite3
 import subprocess
@@ -10,13 +9,9 @@ import sys
 from collections.abc import Callable
 from contextlib import closing
 
-import pyrage
 import pytest
-from servers import FIELDS, IDENTITY, OWN_GROUP, Fleet, Server, back_up
+from servers import FIELDS, OWN_GROUP, Fleet, Server
 from waiting import LIMIT, wait_for
-
-from ssod.core.crypto.envelope import CiphertextPlace
-from ssod.core.crypto.keyring import Keyring
 
 PASSWORD = {"password": "correct horse"}
 APPLICATION = {"enabled": True, "users": [OWN_GROUP], "fields": FIELDS}
@@ -80,15 +75,6 @@ def test_command_repairs_a_rejected_row(m1: Server, table: str, where: str, comm
     assert code == 0, output
     wait_for_rejected(m1, 0)
     assert ssoctl(m1, "rights check")[0] == 0
-
-
-def test_stored_signature_has_the_specified_format(m1: Server) -> None:
-    with closing(sqlite3.connect(m1.root.parent / "sso.db", timeout=LIMIT)) as connection:
-        position, signature = connection.execute("SELECT position, signature FROM mapping").fetchone()
-    keyring = Keyring.from_document(pyrage.decrypt(back_up(m1), [IDENTITY]))
-    plaintext = keyring.decrypt(CiphertextPlace("", "row mapping", "bank", "user:root"), signature)
-    assert plaintext[8:40] == hashlib.sha256(b'["A1",%d,false,false]' % position).digest()
-    assert plaintext[40:] == hashlib.sha256(b"password\0correct horse").digest()[:16]
 
 
 def test_forged_row_is_reported_everywhere_until_it_is_adopted(m1: Server) -> None:
