@@ -46,7 +46,10 @@ def _update_application(connection: Connection, application: Application, old: A
 
 def _read_application_row(connection: Connection, name: str, *, lock: bool = False) -> Any:
     statement = select(t.application).where(t.application.c.name == name)
-    return connection.execute(statement.with_for_update() if lock else statement).one_or_none()
+    # Compare the name again: the database could answer with another application, which has a valid signature.
+    return next(
+        (row for row in connection.execute(statement.with_for_update() if lock else statement).all() if row.name == name), None
+    )
 
 
 def _require_application_row(connection: Connection, name: str) -> Any:

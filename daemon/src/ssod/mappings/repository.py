@@ -51,10 +51,16 @@ def mapping_to_row(application: str, mapping: Mapping, version: int, now: dateti
     }
 
 
-def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, tuple[Columns, EncryptedMapping]]:
+def _sealed_mappings_from_rows(
+    rows: Iterable[Any], application: str, principals: Collection[str]
+) -> dict[str, tuple[Columns, EncryptedMapping]]:
     """Convert rows to mappings, by principal, each with its columns. There is one row for each value of a mapping."""
     found: dict[str, tuple[Columns, EncryptedMapping]] = {}
+    wanted = set(principals)
     for row in rows:
+        # Whoever runs the database can answer with the mapping of somebody else, which has a valid signature.
+        if row.application != application or row.principal not in wanted:
+            continue
         if row.principal not in found:
             found[row.principal] = row._mapping, EncryptedMapping(mapping_from_row(row._mapping, {}), {})
         if row.field is not None:
@@ -71,7 +77,8 @@ def _read_for_change(
     signer = signer_of(connection)
     if len(principals) > MAX_ANNOUNCED_CHANGES:
         signer.skip_unseen()
-    found = _sealed_mappings_from_rows(connection.execute(_select_mappings_with_values(connection, application, principals)))
+    rows = connection.execute(_select_mappings_with_values(connection, application, principals))
+    found = _sealed_mappings_from_rows(rows, application, principals)
     for principal, (row, sealed) in found.items():
         if signer.is_rejected(MAPPINGS, row, sealed.envelopes):
             blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {})
@@ -146,12 +153,8 @@ class MappingRepository(Repository):
             .limit(1)
             .scalar_subquery()
         )
-        found = _sealed_mappings_from_rows(
-            self._database.fetch_all(
-                _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
-            )
-        )
-        for row, sealed in found.values():
+        query = _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
+        for row, sealed in _sealed_mappings_from_rows(self._database.fetch_all(query), application, principals).values():
             signer.require(MAPPINGS, row, sealed.envelopes)
             return sealed
         return None

@@ -66,7 +66,8 @@ class UnitCredentialRepository(Repository):
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
         with self._database.read_only_connection() as connection:
             rows = connection.execute(select(t.unit_credential).where(condition))
-            grants = {grant.unit: grant for grant in valid_grants(connection, rows)}
+            # Compare the names again: the database could answer with another grant, which has a valid signature.
+            grants = {grant.unit: grant for grant in valid_grants(connection, rows) if grant.credential == credential}
         for unit in units:
             if unit in grants:
                 return grants[unit]
