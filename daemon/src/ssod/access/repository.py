@@ -50,7 +50,8 @@ def _sso_disabled_at(connection: Connection, row: Columns) -> datetime | None:
     verdict = signer.check(SSO_SWITCH, row)
     if row["disabled_at"] is not None:
         return as_utc(row["disabled_at"])
-    return None if verdict.grants or verdict.cause == "unchecked" else signer.state.host.utc_now()
+    # Without a keyring, a server gives no value anyway. With one, it must not trust a signature that names an unknown secret.
+    return None if verdict.grants or signer.keyring is None else signer.state.host.utc_now()
 
 
 class AccessRepository(Repository):
