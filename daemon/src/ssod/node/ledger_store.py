@@ -63,7 +63,8 @@ class LedgerStore:
     def _set_if_changed(self, ledger: Ledger) -> bool:
         if ledger == self._node.ledger:
             return False
-        if ledger.repairs > self._node.ledger.repairs:
+        # Whoever edits the database can change the environment's id and change it back. That is no repair.
+        if ledger.environment == self._node.ledger.environment and ledger.repairs > self._node.ledger.repairs:
             self._node.rights.forget_seen()
         self._node.rights.withdraw(ledger.withdrawals)
         self._node.view.set_ledger(ledger)
