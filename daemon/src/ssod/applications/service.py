@@ -9,7 +9,7 @@ from ssod.core.names import require_valid_name
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, InvalidValue, WouldLoseData
 from ssod.node.context import ServiceBase, ServiceContext
-from ssod.schemas.applications import Plan
+from ssod.schemas.applications import ApplicationType, Plan
 
 
 class ApplicationService(ServiceBase):
@@ -45,6 +45,12 @@ class ApplicationService(ServiceBase):
         version = before.version if before else 0
         require_expected_version(f"application {after.name}", version, if_version)
         self._validate(after)
+        # Only this type gives more than the others: the credentials of a host to all users on it.
+        if before is not None and before.rejected and spec.type is None and before.type is ApplicationType.HOST_GROUP:
+            raise InvalidValue(
+                f"the row of application {after.name} is rejected, so its type {before.type} may be forged",
+                next_step="name the type",
+            )
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
         usage = await self._count_affected_data(before, after)

@@ -10,7 +10,7 @@ from ssod.core.rights import Verdict, row_right
 from ssod.db import schema as t
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import APPLICATIONS, PRINCIPAL_COLUMNS, Columns, principal_right
+from ssod.db.signing.tables import APPLICATIONS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, part_right
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
@@ -40,11 +40,17 @@ def _parse_application(row: Columns) -> Application:
 
 
 def without_withdrawn_rights(row: Columns, withdrawn: frozenset[str]) -> dict[str, Any]:
-    """Remove the withdrawn principals. If a setting was withdrawn, disable the application too."""
+    """Remove the withdrawn principals, and mask the fields that were masked since. If a setting was withdrawn, disable the
+    application too.
+    """
     own_right = row_right(APPLICATIONS.row_id(row))
-    rights = {column: {principal_right(own_right, column, each): each for each in row[column]} for column in PRINCIPAL_COLUMNS}
+    rights = {column: {part_right(own_right, column, each): each for each in row[column]} for column in PRINCIPAL_COLUMNS}
     kept = {column: [each for right, each in rights[column].items() if right not in withdrawn] for column in PRINCIPAL_COLUMNS}
-    return {**row, **kept, "enabled": row["enabled"] and not withdrawn.difference(*rights.values())}
+    unmasked = {part_right(own_right, "unmasked", field["name"]): field for field in row["fields"]}
+    fields = [field | {"masked": True} if right in withdrawn else field for right, field in unmasked.items()]
+    strict = {flag: not value for flag, value in PERMISSIVE_FLAGS.items() if part_right(own_right, "flags", flag) in withdrawn}
+    is_enabled = row["enabled"] and not withdrawn.difference(*rights.values(), unmasked)
+    return {**row, **kept, "fields": fields, "flags": row["flags"] | strict, "enabled": is_enabled}
 
 
 def _application_without_rights(row: Columns) -> Application:

@@ -23,7 +23,7 @@ Envelopes = Mapping[str, bytes]
 
 PRINCIPAL_COLUMNS = ("administrators", "users")
 # The flags of an application that decide who gets credentials, each with the value that allows more.
-_PERMISSIVE_FLAGS = {"tickets_allowed": True, "tickets_validated": False, "tickets_single_use": False}
+PERMISSIVE_FLAGS = {"tickets_allowed": True, "tickets_validated": False, "tickets_single_use": False}
 
 
 class ValueTable(NamedTuple):
@@ -65,8 +65,9 @@ class SignedTable(NamedTuple):
         return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
 
 
-def principal_right(own_right: str, column: str, principal: str) -> str:
-    return f"{own_right}/{column}/{principal}"
+def part_right(own_right: str, kind: str, name: str) -> str:
+    """The right of one principal, flag or field of an application."""
+    return f"{own_right}/{kind}/{name}"
 
 
 def _own_right(own_right: str, _row: Columns) -> Iterator[str]:
@@ -83,8 +84,9 @@ def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
     if row["enabled"]:
         yield f"{own_right}/enabled"
     flags = msgspec.structs.asdict(Flags()) | row["flags"]
-    yield from (f"{own_right}/flags/{flag}" for flag, value in _PERMISSIVE_FLAGS.items() if flags[flag] == value)
-    yield from (principal_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
+    yield from (part_right(own_right, "flags", flag) for flag, value in PERMISSIVE_FLAGS.items() if flags[flag] == value)
+    yield from (part_right(own_right, "unmasked", field["name"]) for field in row["fields"] if not field.get("masked"))
+    yield from (part_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
 
 
 def _unit_grant_rights(own_right: str, row: Columns) -> Iterator[str]:
