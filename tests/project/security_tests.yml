@@ -197,6 +197,7 @@ put the whole database back:
 sign a row with a stolen secret:
   can:
     - security/test_database_limits.py::test_retired_secret_signs_rows_until_it_is_pruned
+    - security/test_database_limits.py::test_pruned_secret_still_signs_rows_if_the_database_keeps_listing_it
   cannot:
     - security/test_database_limits.py::test_retired_secret_signs_rows_until_it_is_pruned
 get a row signed:

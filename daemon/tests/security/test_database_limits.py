@@ -182,24 +182,35 @@ def test_false_record_of_a_backup_allows_a_secret_without_one(own_scene: Scene) 
     assert (m1.status()["key_id"], m1.status()["can_encrypt"]) == (new, True)
 
 
+def forged_role_works(scene: Scene, name: str) -> bool:
+    """Add a role that is signed with the first master secret."""
+    stolen = Keyring.from_document(pyrage.decrypt(scene.fleet.backup, [IDENTITY]))
+    row = {"role": "sso_administrator", "principal": f"certificate:{name}"}
+    signature = Signature(time.time_ns() // 1000, ROLE_MEMBERS.hash_content(row))
+    sealed = seal_signature(stolen, ROLE_MEMBERS.row_id(row), signature, os.urandom)
+    edit = as_administrator(scene, name, lambda database: database.insert("role_member", **row, signature=sealed))
+    with scene.editing() as database:
+        edit.apply(database)
+    return edit.works(scene.m1)
+
+
 @pytest.mark.slow
 def test_retired_secret_signs_rows_until_it_is_pruned(own_scene: Scene) -> None:
-    stolen = Keyring.from_document(pyrage.decrypt(own_scene.fleet.backup, [IDENTITY]))
-
-    def forge(name: str) -> bool:
-        row = {"role": "sso_administrator", "principal": f"certificate:{name}"}
-        signature = Signature(time.time_ns() // 1000, ROLE_MEMBERS.hash_content(row))
-        sealed = seal_signature(stolen, ROLE_MEMBERS.row_id(row), signature, os.urandom)
-        edit = as_administrator(own_scene, name, lambda sql: sql.insert("role_member", **row, signature=sealed))
-        with own_scene.editing() as database:
-            edit.apply(database)
-        return edit.works(own_scene.m1)
-
     rotate(own_scene)
-    assert forge("early")
+    assert forged_role_works(own_scene, "early")
     assert own_scene.m1.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})["pruned"]
-    assert not forge("late")
+    assert not forged_role_works(own_scene, "late")
     assert own_scene.call(own_scene.m1, "early", "GET", "/v1/secret")[0] == 200, "the prune has re-encrypted its signature"
+
+
+@pytest.mark.slow
+def test_pruned_secret_still_signs_rows_if_the_database_keeps_listing_it(own_scene: Scene) -> None:
+    rotate(own_scene)
+    with own_scene.editing() as database:
+        database.run("CREATE TRIGGER keep BEFORE DELETE ON master_key BEGIN SELECT RAISE(IGNORE); END")
+    (pruned,) = own_scene.m1.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})["pruned"]
+    assert pruned in own_scene.m1.status()["held_key_ids"]
+    assert forged_role_works(own_scene, "late")
 
 
 @pytest.mark.slow
