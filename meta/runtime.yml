@@ -15,6 +15,7 @@ action_groups:
     - master_secret_restore
     - master_server
     - master_server_info
+    - rights_adoption
     - server
     - server_info
     - sso_role

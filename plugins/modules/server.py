@@ -17,6 +17,8 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - Enrols a server in the SSO database, or removes it. Only enrolled servers get the keyring.
+  - Only a server with the keyring can sign an enrolment. So run the task on such a server, and not on the new one. The task also signs an
+    enrolment that has no valid signature.
   - When a server is removed, all other servers refuse its certificates within a second. The removed server keeps what it already has until
     it stops. If you no longer trust it, rotate the master secret.
 extends_documentation_fragment:
@@ -36,7 +38,8 @@ options:
   may_become_master:
     description:
       - Whether the server may become master. Such a server keeps a sealed copy of the keyring.
-      - By default, an enrolled server stays as it is, and a new one is not a standby.
+      - By default, an enrolled server stays as it is, and a new one is not a standby. An enrolment without a valid signature keeps
+        V(true) only if you say so.
     type: bool
   state:
     description:
@@ -107,7 +110,8 @@ def find_server(servers: t.Iterable[t.Mapping[str, t.Any]], name: str) -> Fields
     """The server with this name in the form of this module. A server that does not exist is `removed`."""
     for server in servers:
         if server["name"] == name:
-            return pick_fields(server_view(server), SERVER_DIFF_FIELDS)
+            # `signed` is None or missing if this ssod cannot tell.
+            return {**pick_fields(server_view(server), SERVER_DIFF_FIELDS), **({"signed": False} if server.get("signed") is False else {})}
     return {"name": name, "state": "removed"}
 
 
@@ -118,6 +122,9 @@ def plan_server_change(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.A
     may_become_master = params["may_become_master"]
     if may_become_master is None:
         may_become_master = before.get("may_become_master", False)
+        if may_become_master and "signed" in before:
+            detail = f"the enrolment of {before['name']} as a standby is not signed, so anybody with access to the database may have written it"
+            raise SsodError("row-not-trusted", detail, "set the option may_become_master")
     after = {
         "name": before["name"],
         "state": "enrolled",

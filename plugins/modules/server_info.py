@@ -114,6 +114,23 @@ servers:
   returned: success
   type: list
   elements: dict
+rights:
+  description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
+  returned: success
+  type: dict
+  contains:
+    checked:
+      description: Whether this server checks rights.
+      type: bool
+    ever_checked:
+      description: Whether a server of this environment has ever checked rights. The SSO database cannot change this.
+      type: bool
+    rejected:
+      description: The number of rows that this server rejects.
+      type: int
+    sentence:
+      description: What is wrong with these rows, or V(none).
+      type: str
 revocations:
   description:
     - The certificates that this server refuses, with C(name), C(key), C(serial), C(expires_at) and C(revoked_at).
@@ -192,6 +209,7 @@ def main() -> None:
             environment=status["environment"],
             # None means "not known". An empty list would mean that no server is enrolled.
             servers=None if servers is None else [server_view(server) for server in servers],
+            rights=status.get("rights"),
             everywhere=everywhere,
             selftest=selftest,
             revocations=module.api.get("revocations")["revocations"] if module.params["revocations"] else None,

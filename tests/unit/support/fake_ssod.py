@@ -67,6 +67,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "configs": {},
             "mappings": {},
             "unit_credentials": {},
+            "unsigned": [],
         }
         for name in ("m1", "m2", "s1"):
             self.enrol(name, f"{name}.example.com:7443", name.startswith("m"))
@@ -87,6 +88,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "last_seen": "2026-11-23T12:00:00Z",
             "audit_sequence": None,
             "audit_head": None,
+            "signed": True,
         }
 
     def new_key_id(self) -> str:
@@ -192,6 +194,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "standbys": None,
             "takeovers": None,
             "rollback": None,
+            "rights": {"checked": True, "ever_checked": True, "rejected": len(self.state["unsigned"]), "sentence": None},
         }
 
     def this_server(self) -> dict[str, t.Any]:
@@ -218,6 +221,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "can_encrypt": self.state["backup"] is not None,
             "can_decrypt": bool(self.state["held"]),
             "audit_problem": "",
+            "memory_problem": "",
             "certificate_expires_at": "2027-11-23T12:00:00Z",
             "certificate": {
                 "key": "1e" * 32,
@@ -361,6 +365,14 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         times = {"expires_at": "2027-11-23T12:00:00Z", "revoked_at": "2026-11-23T12:00:00Z"}
         self.state["revocations"].append({"name": name, "key": key, "serial": "1f", **times})
         return {"revoked": list(self.state["revocations"])}
+
+    def adopt_rights(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
+        """Two rows make a page."""
+        rest = sorted((row for row in self.state["unsigned"] if row["name"] > (body["after"] or "")), key=lambda row: row["name"])
+        page = rest[:2]
+        if not body["dry_run"]:
+            self.state["unsigned"] = [row for row in self.state["unsigned"] if row not in page]
+        return {"checked": len(page), "rows": page, "next": page[-1]["name"] if rest[2:] else None}
 
     def list_revocations(self, **_unused: t.Any) -> dict[str, t.Any]:
         return {"revocations": list(self.state["revocations"])}
@@ -531,6 +543,7 @@ ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
     ("PUT", "/v1/servers/([^/]+)", FakeSsod.put_server),
     ("DELETE", "/v1/servers/([^/]+)", FakeSsod.delete_server),
     ("GET", "/v1/revocations", FakeSsod.list_revocations),
+    ("POST", "/v1/rights/adopt", FakeSsod.adopt_rights),
     ("GET", "/v1/roles", FakeSsod.list_roles),
     ("PUT", "/v1/roles/([^/]+)", FakeSsod.put_role),
     ("GET", "/v1/applications", FakeSsod.list_applications),

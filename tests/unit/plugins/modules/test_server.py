@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
@@ -38,6 +38,31 @@ def test_server_keeps_its_standby_role_by_default(rig: Rig) -> None:
     result = rig.run("server", name="m2", address="m2.example.com:7443")
     assert not result.changed
     assert result["server"]["may_become_master"] is True
+
+
+def test_an_enrolment_without_a_valid_signature_is_signed(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.state["servers"]["s1"]["signed"] = False
+    rig.assert_idempotent("server", name="s1", address="s1.example.com:7443")
+
+
+def test_a_standby_role_without_a_valid_signature_is_not_kept_by_default(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.state["servers"]["m2"]["signed"] = False
+    assert "set the option may_become_master" in rig.run("server", name="m2", address="m2.example.com:7443")["msg"]
+    assert ssod.write_requests() == []
+
+
+@pytest.mark.parametrize("signed", [{}, {"signed": None}], ids=["older ssod", "no keyring"])
+def test_nothing_changes_if_ssod_cannot_check_the_signature(rig: Rig, ssod: FakeSsod, signed: dict) -> None:
+    server = {name: value for name, value in ssod.state["servers"]["s1"].items() if name != "signed"}
+    ssod.overrides["GET /v1/servers"] = Undescribed({"servers": [server | signed]}, "release 0.1.0")
+    assert not rig.run("server", name="s1", address="s1.example.com:7443").changed
+
+
+def test_info_returns_the_check_of_rights_or_none_from_an_older_ssod(rig: Rig, ssod: FakeSsod) -> None:
+    assert rig.run("server_info")["rights"] == ssod.get_status()["rights"]
+    older = {name: value for name, value in ssod.get_status().items() if name != "rights"}
+    ssod.overrides["GET /v1/status"] = Undescribed(older, "release 0.1.0")
+    assert rig.run("server_info")["rights"] is None
 
 
 @pytest.mark.parametrize("check", [False, True])
