@@ -97,9 +97,18 @@
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", platform, python, service_mgr, user]
   tasks:
+    - name: Read what was recovered
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: recover_note
+      when: not ansible_check_mode
+
     - name: Run ssod
       ansible.builtin.include_role:
         name: holdfast.sso.server
+      vars:
+        _sso_awaits_restore: true
+        _sso_starts_unchecked: "{{ (__sso_recovery_note.stdout | default('{}', true) | from_json).adopts | default(false) }}"
       when: not ansible_check_mode
 
 - name: Give the servers their master, the master secret and a new backup

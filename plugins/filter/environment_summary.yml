@@ -40,6 +40,7 @@ RETURN:
   _value:
     description:
       - C(answering) and C(enrolled) are names of servers, and C(environment) is what one of them says about the environment.
-      - C(asked) is the server to which changes are sent. It is the master, if the master answers. It is empty if no server can be asked.
+      - C(asked) is the server to which changes are sent. Servers with the keyring come first, and the master first of these. It is empty if
+        no server can be asked.
       - C(left_behind) lists hosts that do not take part in the run, and that last had another version of C(ssod) than the others.
     type: dict

@@ -36,6 +36,8 @@ def environment_summary(
     is_attached = ((infos.get(added) or {}).get("server") or {}).get("state") == "attached"
     excluded = {removed} if is_attached else {removed, added}
     usable = [name for name in (info["server"]["name"] for info in connected) if name in answering and name not in excluded]
+    # Only a server with the keyring can sign a change.
+    usable = [name for name in usable if infos[name]["server"].get("key_id")] or usable
     master = environment.get("master")
     absent = [each for each in servers if each["name"] in infos and each["name"] not in present]
     return {

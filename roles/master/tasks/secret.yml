@@ -1,4 +1,16 @@
 ---
+- name: Refuse to sign the enrolment of a server that is not in the inventory
+  ansible.builtin.assert:
+    that: _sso_unknown | length == 0
+    fail_msg: >-
+      no master secret was made, because it would be given to servers that the inventory does not name: {{ _sso_unknown | join(', ') }}. If such a
+      server is yours, add it to the inventory. If not, find out who wrote the row, and remove it with `ssoctl servers remove NAME`
+    quiet: true
+  vars:
+    _sso_unknown: "{{ __sso_environment.servers | default([], true) | map(attribute='name') | reject('in', groups['sso_servers']) | list }}"
+  run_once: true
+  when: __sso_environment.environment.current_key_id is none
+
 - name: Make the master secret, if there is none
   holdfast.sso.master_secret:
     state: present

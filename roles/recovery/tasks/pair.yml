@@ -67,6 +67,8 @@
           environment_id: "{{ _sso_proof.proof.environment_id }}"
           current_key_id: "{{ _sso_proof.proof.current_key_id }}"
           key_ids: "{{ _sso_proof.proof.key_ids }}"
+          rights_checked: >-
+            {{ true in groups['sso_servers'] | map('extract', hostvars) | map(attribute='__sso_look.rights.ever_checked', default=false) }}
           database:
             file: "{{ _sso_dump_name }}"
             engine: "{{ sso_database_engine }}"

@@ -2,7 +2,7 @@
 # Installs this version of ssod in the scratch place, if the host has no ssod that can run the proof.
 - name: Check whether this host has a suitable ssod
   ansible.builtin.command:
-    argv: [/opt/ssod/current/bin/ssoctl, database, copy, --help]  # only a suitable ssod has this command
+    argv: [/opt/ssod/current/bin/ssoctl, rights, --help]  # only a suitable ssod has this command
   register: __sso_prover
   changed_when: false
   failed_when: false  # a host without ssod, or with an older version, gets one in the scratch place

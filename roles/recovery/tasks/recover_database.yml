@@ -67,6 +67,11 @@
         chdir: /
       changed_when: true
 
+    - name: Check whether it has signed rows
+      ansible.builtin.shell: "cd / && {{ _sso_engine.signed }}"
+      register: __sso_signatures
+      changed_when: false
+
     - name: Prove that the backup opens it
       ansible.builtin.command:
         argv: "{{ _sso_opening + ['exec ' ~ _sso_words, _sso_prover, 'secret', 'prove'] + _sso_opened_with }}"
@@ -127,6 +132,7 @@
         _sso_recovered:
           proof: "{{ __sso_recovery_proof.stdout | from_json }}"
           taken: "{{ __sso_taken.stdout | from_json }}"
+          adopts: "{{ _sso_recover_dump | holdfast.sso.dump_needs_adoption(__sso_recovered_dump.stat.checksum, __sso_signatures.stdout != '0') }}"
           began: "{{ _sso_recovery_began | float }}"
 
     - name: Give it its real name

@@ -1,6 +1,6 @@
 ---
-# Runs on all servers, after they have started and are enrolled. Like a promotion, it restores the master secret on the server that becomes
-# the master.
+# Runs on all servers, after they have started. The server that becomes the master gets the master secret first, because only then can it
+# sign the enrolments.
 - name: Check whether there is a master
   holdfast.sso.server_info:
     caller: "{{ sso_operator | default('root') }}"
@@ -9,14 +9,34 @@
   delegate_to: "{{ inventory_hostname }}"
   register: __sso_recovered_environment
 
-- name: Make the first server the master, with the master secret of the backup
+- name: Restore the master secret on the first server
+  ansible.builtin.include_role:
+    name: holdfast.sso.master
+    tasks_from: restore
+  vars:
+    sso_restore_host: "{{ _sso_recovered_master }}"
+    sso_restore_file: "{{ _sso_recover_secret }}"
+    sso_restore_protection: "{{ _sso_secret_protection }}"
+  when: not __sso_recovered_environment.environment.master
+
+- name: Enrol the servers through the first one
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: enrol_elsewhere
+  vars:
+    _sso_possible_signers: ["{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"]
+
+- name: Show the rights that are not signed, and adopt those of a dump from before the check
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: rights
+
+- name: Make the first server the master
   ansible.builtin.include_role:
     name: holdfast.sso.master
     tasks_from: promote
   vars:
     sso_new_master: "{{ _sso_recovered_master }}"
-    sso_restore_file: "{{ _sso_recover_secret }}"
-    sso_restore_protection: "{{ _sso_secret_protection }}"
   when: not __sso_recovered_environment.environment.master
 
 - name: Back up the master secret here
@@ -33,13 +53,6 @@
   ansible.builtin.include_role:
     name: holdfast.sso.master
     tasks_from: status
-
-- name: Read what was recovered, unless it was reported already
-  ansible.builtin.shell: "[ ! -e {{ _sso_recovery_note }} ] || cat {{ _sso_recovery_note }}"
-  delegate_to: "{{ _sso_recovered_place }}"
-  run_once: true
-  register: __sso_recovery_note
-  changed_when: false
 
 - name: Report
   when: __sso_recovery_note.stdout != ''

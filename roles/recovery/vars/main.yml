@@ -134,6 +134,8 @@ _sso_move_to_public: |
       END IF;
     END IF;
   END $$
+# Servers that sign rights have signed their own enrolments, or the switch of SSO.
+_sso_count_signatures: SELECT (SELECT count(signature) FROM server) + (SELECT count(signature) FROM environment)
 _sso_engines:
   postgresql:
     user: postgres
@@ -141,6 +143,7 @@ _sso_engines:
     url: "{{ _sso_postgresql_url }}"
     present: >-
       {{ _sso_psql }} --dbname=sso --command="SELECT 'recovered' WHERE to_regclass('environment') IS NOT NULL"
+    signed: "{{ _sso_psql }} --dbname=sso_recovery --command='{{ _sso_count_signatures }}'"
     restore: |
       {{ _sso_psql }} --dbname=postgres --command='DROP DATABASE IF EXISTS sso_recovery WITH (FORCE)'
       {{ _sso_psql }} --dbname=postgres --command="CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF8' {{ _sso_recovery_locale }}"
@@ -164,6 +167,10 @@ _sso_engines:
     properties: ["ReadWritePaths={{ _sso_state }}"]
     url: "sqlite:///{{ _sso_state }}/sso.db.recovery"
     present: "{ [ ! -e {{ _sso_state }}/sso.db ] || echo recovered; }"
+    signed: >-
+      runuser -u {{ _sso_user }} -- /opt/ssod/current/bin/python -I -c
+      'import sqlite3, sys; db = sqlite3.connect(sys.argv[1]); print(*db.execute(sys.argv[2]).fetchone()); db.close()'
+      {{ _sso_state }}/sso.db.recovery '{{ _sso_count_signatures }}'
     restore: |
       install --directory --owner={{ _sso_user }} --group={{ _sso_user }} --mode=0700 {{ _sso_state }}
       rm -f {{ _sso_state }}/sso.db.recovery*

@@ -18,6 +18,7 @@ sso_operator: root
 sso_topology: standby_promotion
 sso_promotion: manual
 sso_takeover_after: 10
+sso_adopt_rights: false
 sso_install_from: wheelhouse
 sso_port: 7443
 sso_database_port: 5432

@@ -38,6 +38,12 @@ argument_specs:
         description: How many seconds the master may be silent before a standby takes over, at least 6.
         type: int
         default: 10
+      sso_adopt_rights:
+        description:
+          - Whether to sign the rows of the SSO database that have no valid signature, although the environment has checked rights before.
+          - Give it with C(-e) for one run, after you have read the list of these rows. In an inventory, it would adopt every forged row.
+        type: bool
+        default: false
       sso_install_from:
         description:
           - With C(wheelhouse), the control node copies all packages to the hosts, so the hosts need no package index.

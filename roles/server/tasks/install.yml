@@ -19,10 +19,11 @@
   # Check mode needs this too, because it compares the hosts with the wheelhouse.
   check_mode: false
 
-- name: Check which versions of ssod are installed, and which one is current
+- name: Check which versions of ssod are installed, which one is current, and whether it checks rights
   ansible.builtin.shell: |
     echo "from $(cat {{ _sso_marker }} 2>/dev/null)"
     echo "current $(readlink {{ _sso_current }})"
+    if [ ! -e {{ _sso_config }} ]; then echo new; elif grep -q '^ *check_rights *= *true' {{ _sso_config }}; then echo on; else echo off; fi
     ls {{ _sso_root }} 2>/dev/null
   register: __sso_versions
   check_mode: false
@@ -33,6 +34,8 @@
   ansible.builtin.set_fact:
     _sso_version_before: "{{ _sso_before | regex_replace('-py[0-9.]+$', '') }}"
     _sso_installed_in: "{{ _sso_home }}"
+    _sso_rights_check: "{{ __sso_versions.stdout_lines[2] }}"
+    _sso_is_unconfigured: "{{ __sso_versions.stdout_lines[2] == 'new' }}"
     # If this is the first version on the host, a later task makes it the current one.
     _sso_is_current: "{{ _sso_before == '' or __sso_versions.stdout_lines[1] == 'current ' ~ _sso_home }}"
     # All servers refuse a removed server until it has a new key. Check mode makes no key, so it only predicts what would change.

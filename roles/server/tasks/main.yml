@@ -9,6 +9,10 @@
 - name: Install ssod
   ansible.builtin.import_tasks: install.yml
 
+- name: Decide whether a new server checks rights
+  ansible.builtin.include_tasks: rights_first_start.yml
+  when: _sso_is_unconfigured
+
 - name: Show what a run would do that installs this version
   ansible.builtin.import_tasks: predict.yml
   when: _sso_is_predicting
@@ -36,3 +40,7 @@
     - name: Complete a change of the sealing
       ansible.builtin.include_tasks: sealing_settle.yml
       when: _sso_sealing_previous | length > 0 and not ansible_check_mode
+
+- name: Adopt the present rights once, and switch their check on
+  ansible.builtin.include_tasks: rights.yml
+  when: (_sso_rights_check == 'off' or sso_adopt_rights | bool) and not _sso_awaits_restore

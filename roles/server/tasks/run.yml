@@ -7,18 +7,22 @@
     [ "$(readlink {{ _sso_current }})" = {{ _sso_home }} ] || echo outdated
     [ "$(systemctl show --property NeedDaemonReload --value ssod.service)" = no ] || echo outdated
     [ "$({{ _sso_fingerprint_at_start }})" = "$(cat {{ _sso_stamp_of_start }})" ] || echo outdated
-    [ "$({{ _sso_fingerprint_at_reload }})" = "$(cat {{ _sso_stamp_of_reload }})" ] || echo certificates
+    [ "$({{ _sso_fingerprint_at_reload }})" = "$(cat {{ _sso_stamp_of_reload }})" ] || echo reload
   register: __sso_running
   check_mode: false
   changed_when: false
 
-- name: Start ssod, or make it read its new certificate
+- name: Start ssod, or reload it
   ansible.builtin.include_tasks: start.yml
-  when: "'stopped' in __sso_running.stdout_lines or __sso_running.stdout_lines == ['certificates']"
+  when: "'stopped' in __sso_running.stdout_lines or __sso_running.stdout_lines == ['reload']"
 
 - name: Restart ssod if it runs another version or configuration
   ansible.builtin.include_tasks: restart.yml
   when: _sso_outdated | length > 0
+
+- name: Enrol a server without the keyring through one that has it
+  ansible.builtin.include_tasks: enrol_elsewhere.yml
+  when: not __sso_look | default({}) | holdfast.sso.can_sign and not _sso_awaits_restore
 
 - name: Enrol this server as soon as it answers and reaches the database
   holdfast.sso.server:
@@ -31,6 +35,7 @@
   until: __sso_enrolled is success
   retries: "{{ 0 if ansible_check_mode else 15 }}"
   delay: 1
+  when: not _sso_awaits_restore
 
 - name: Remove old versions, but keep the previous one
   ansible.builtin.command:
@@ -39,4 +44,4 @@
   changed_when: __sso_pruned.stdout != ''
   check_mode: false
   # Skip this if the host has only this version and the previous one.
-  when: __sso_versions.stdout_lines[2:] | difference(['current', 'previous', _sso_wheels.directory]) | length > 1
+  when: __sso_versions.stdout_lines[3:] | difference(['current', 'previous', _sso_wheels.directory]) | length > 1

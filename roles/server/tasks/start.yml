@@ -13,9 +13,9 @@
     daemon_reload: true
   when: "'stopped' in __sso_running.stdout_lines"
 
-- name: Make ssod read its new certificate
+- name: Make ssod read its new certificate, or start to check rights
   ansible.builtin.systemd_service:
     name: ssod.service
     state: reloaded
-  # If more than the certificates has changed, ssod is restarted instead.
-  when: __sso_running.stdout_lines == ['certificates']
+  # If anything else has changed, ssod is restarted instead.
+  when: __sso_running.stdout_lines == ['reload']

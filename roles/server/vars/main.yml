@@ -76,14 +76,16 @@ _sso_server_keys: >-
                   or true in ansible_play_hosts | map('extract', hostvars) | map(attribute='__sso_signed.changed', default=false)) }}
 
 # The checksums of the files that ssod reads when it starts, and when it is reloaded. The unit writes them as root directly into /run, so that
-# ssod can neither change them nor replace them with a link. Missing files are left out.
+# ssod can neither change them nor replace them with a link. Missing files are left out. A reload applies `check_rights`, so this line of
+# ssod.toml belongs to the second list.
 _sso_stamp_of_start: /run/ssod.started
 _sso_stamp_of_reload: /run/ssod.reloaded
 _sso_fingerprint_at_start: >-
-  sha256sum {{ _sso_current }}/.wheelhouse {{ _sso_files | map(attribute='dest') | join(' ') }}
-  {{ _sso_sealing_wanted | reject('eq', _sso_sealing_file) | join(' ') }} 2>/dev/null
+  { grep -v ^check_rights {{ _sso_config }} | sha256sum - {{ _sso_current }}/.wheelhouse
+  {{ (_sso_files | map(attribute='dest') | list + _sso_sealing_wanted) | reject('in', [_sso_config, _sso_sealing_file]) | join(' ') }}; } 2>/dev/null
 _sso_fingerprint_at_reload: >-
-  sha256sum {{ ['ca.pem', 'server.key', 'server.pem'] | map('regex_replace', '^', _sso_etc ~ '/tls/') | join(' ') }} 2>/dev/null
+  { sha256sum {{ ['ca.pem', 'server.key', 'server.pem'] | map('regex_replace', '^', _sso_etc ~ '/tls/') | join(' ') }};
+  grep ^check_rights {{ _sso_config }}; } 2>/dev/null
 
 # Servers that need a restart, in this order. Check mode writes nothing, so it also counts the files that it would write.
 _sso_outdated: "{{ ansible_play_batch | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"
@@ -93,6 +95,12 @@ _sso_pausing: "{{ ansible_play_batch | difference([_sso_restarting]) | first | d
 _sso_pausing_operator: "{{ hostvars[_sso_pausing].sso_operator | default(sso_operator) }}"
 _sso_pausing_for: "a playbook restarts {{ _sso_restarting }}"
 _sso_restarting_operator: "{{ hostvars[_sso_restarting].sso_operator | default(sso_operator) }}"
+
+_sso_possible_signers: "{{ groups['sso_servers'] | holdfast.sso.possible_signers(hostvars) }}"
+_sso_signer_operator: "{{ hostvars[_sso_signer].sso_operator | default(sso_operator) }}"
+# recover.yml sets these two. It enrols the servers and adopts rights later, when it has restored the master secret.
+_sso_awaits_restore: false
+_sso_starts_unchecked: false
 
 # Why this run must not start. If a playbook of your own uses the role, tasks/environment.yml has not run, and its results are empty.
 _sso_environment_faults: >-

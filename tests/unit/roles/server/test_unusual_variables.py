@@ -40,7 +40,7 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "tasks": [{"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}, "vars": task["vars"]}],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
-    variables = {"ansible_facts": FACTS, "ansible_python_interpreter": sys.executable}
+    variables = {"_sso_rights_check": "on", "ansible_facts": FACTS, "ansible_python_interpreter": sys.executable}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout

@@ -184,3 +184,8 @@ def test_older_ssod_returns_only_reported_server_states() -> None:
 
 def test_server_states_are_empty_without_an_answer() -> None:
     assert server_states({}, {})["servers"] == []
+
+
+def test_changes_go_to_a_server_with_the_keyring() -> None:
+    """Only such a server can sign them."""
+    assert environment_summary(environment(s1=server_info("s1", server={"name": "s1", "key_id": "k1"})))["asked"] == "s1"

@@ -1,0 +1,10 @@
+---
+# Runs on the servers that have no ssod.toml yet.
+- name: Ask the other servers whether they check rights
+  ansible.builtin.import_tasks: find_signer.yml
+
+- name: Record whether this server checks rights from its first start
+  ansible.builtin.set_fact:
+    _sso_rights_check: "{{ 'on' if _sso_checks and not _sso_starts_unchecked else 'off' }}"
+  vars:
+    _sso_checks: "{{ __sso_asked.results | default([]) | holdfast.sso.new_server_checks_rights(groups['sso_servers'], hostvars) }}"
