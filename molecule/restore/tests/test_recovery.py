@@ -4,7 +4,9 @@ environment is recovered from them to empty hosts with other names, another CA a
 
 from __future__ import annotations
 
+import gzip
 import json
+import re
 import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -12,6 +14,7 @@ from typing import Any, NamedTuple
 
 import pytest
 from support.environment import Environment
+from support.hosts import PROJECT
 from support.report import Report
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
@@ -21,7 +24,7 @@ RENAMED = ["-e", json.dumps({"sso_recover_principals": {"group:old-team": "group
 
 
 class Disaster(NamedTuple):
-    """`files` has the two files and the passphrase. `environment` is the old site's last status of it."""
+    """`files` has the two files, their manifest and the passphrase. `environment` is the old site's last status of it."""
 
     files: Path
     environment: dict[str, Any]
@@ -56,7 +59,7 @@ def disaster(env: Environment, backups: Path) -> Iterator[Disaster]:
     directory = env.state / "elsewhere"
     files = directory / "files"
     files.mkdir(parents=True, exist_ok=True)
-    for source in (newest_manifest(backups).with_name("database.dump"), newest_manifest(backups).with_name("secret.age"), backups / "passphrase"):
+    for source in (*newest_manifest(backups).parent.iterdir(), backups / "passphrase"):
         shutil.copyfile(source, files / source.name)
     hosts = {name: {key: value for key, value in env.variables[name].items() if key.startswith("ansible_")} for name in (NEW_SERVER, NEW_DATABASE)}
     variables = {"sso_environment": "elsewhere", "sso_pki_dir": f"{directory}/pki", "sso_backup_dir": f"{directory}/backup"}
@@ -74,9 +77,12 @@ def disaster(env: Environment, backups: Path) -> Iterator[Disaster]:
 def test_environment_is_saved_while_a_standby_is_off(env: Environment, backups: Path, report: Report) -> None:
     standby = env.master_and_standby()[1]
     env.power("off", standby)
+    env.sql("db1", "INSERT INTO role_member (role, principal) VALUES ('sso_administrator', 'user:nobody')")
     report.seconds("backup_environment", env.run_playbook("backup_environment", "-vvv").seconds)
+    env.sql("db1", "DELETE FROM role_member WHERE principal = 'user:nobody'")
     env.boot(standby)
     manifest = json.loads(newest_manifest(backups).read_text(encoding="utf-8"))
+    assert manifest["rights_checked"] is True
     assert {manifest["database"]["file"], manifest["secret"]["file"]} < {path.name for path in newest_manifest(backups).parent.iterdir()}
 
 
@@ -131,6 +137,14 @@ def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster:
     run = env.run_playbook("recover", *disaster.options(), *RENAMED)
     report.seconds("recover", run.seconds)
     assert "is recovered, as elsewhere" in run.output
+    assert "role_member sso_administrator/user:nobody" in run.text
+
+
+def test_only_the_forged_row_of_the_dump_is_rejected(env: Environment, disaster: Disaster) -> None:
+    rights = env.status(NEW_SERVER)["rights"]
+    assert (rights["checked"], rights["rejected"]) == (True, 1)
+    assert ["user:nobody" in line for line in env.rejected_rows(NEW_SERVER)] == [True]
+    assert env.host(NEW_SERVER).run("runuser -u nobody -- ssoctl secret show").rc == 3
 
 
 def test_it_is_the_same_environment_with_only_the_new_server(env: Environment, disaster: Disaster) -> None:
@@ -159,3 +173,27 @@ def test_second_recovery_changes_nothing(env: Environment, disaster: Disaster) -
 def test_hosts_that_hold_an_environment_are_refused(env: Environment, disaster: Disaster) -> None:
     (disaster.files / "other.dump").write_bytes((disaster.files / "database.dump").read_bytes() + b"\0")
     assert "holds an environment already" in env.run_failing_playbook("recover", *disaster.options("other.dump"), *RENAMED).output
+
+
+@pytest.mark.parametrize(("release", "engine"), [("37b3534", "sqlite"), ("db66aa6", "postgresql")])
+def test_dump_of_a_release_is_recovered_and_its_rights_are_adopted(release: str, engine: str, env: Environment, disaster: Disaster) -> None:
+    stored, files = PROJECT / "daemon" / "tests" / "released" / release / engine, disaster.files.with_name(release)
+    files.mkdir()
+    dump = gzip.decompress((stored / "sso.db.gz").read_bytes()) if engine == "sqlite" else (stored / "sso.dump").read_bytes()
+    (files / "database.dump").write_bytes(dump)
+    shutil.copyfile(stored / "passphrase.age", files / "secret.age")
+    shutil.copyfile(stored / "passphrase", files / "passphrase")
+    (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "operations" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
+    env.ssh(NEW_SERVER, f"{removal}\nrm -rf /var/lib/holdfast-recovery /var/log/ssod /var/backups/ssod")
+    env.ssh(NEW_DATABASE, "runuser -u postgres -- dropdb --force --if-exists sso && rm -f /var/lib/holdfast-recovery /etc/postgresql/*/*/conf.d/holdfast.conf")
+    variables = {"sso_backup_dir": f"{files}/backup", "sso_recover_principals": {"group:billing-admins": "group:sso-admins", "group:auditors": "group:users"}}
+    inventory = json.loads(env.inventories[0].read_text(encoding="utf-8"))
+    if engine == "sqlite":
+        del inventory["all"]["children"]["sso_database"]
+    (files / "hosts.yml").write_text(json.dumps(inventory), encoding="utf-8")
+    with env.using(inventories=[files / "hosts.yml"]):
+        run = env.run_playbook("recover", *disaster._replace(files=files).options(), "-e", json.dumps(variables))
+    assert [text for text in ("these rights were adopted", "certificate:siem", "mappings: 6") if text not in run.text] == []
+    assert env.status(NEW_SERVER)["rights"]["checked"]
+    assert env.api(NEW_SERVER, "GET", "/v1/applications/billing/config/prod?reveal=true")["properties"]["host"] == "db1.example.com"
+    assert env.rejected_rows(NEW_SERVER) == []

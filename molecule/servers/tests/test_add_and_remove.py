@@ -27,6 +27,11 @@ def test_clone_of_the_master_is_added_with_a_key_of_its_own(env: Environment, re
     assert env.server("s2")["certificate"]["key"] != env.server("m1")["certificate"]["key"]
 
 
+def test_new_server_checks_rights_and_no_server_has_rejected_a_row(env: Environment) -> None:
+    assert all(env.status(host)["rights"]["checked"] for host in ("s2", *env.servers))
+    assert [line for host in ("s2", *env.servers) for line in env.rejected_rows(host)] == []
+
+
 def test_adding_it_again_changes_nothing(env: Environment) -> None:
     assert env.run_playbook("add_server", "-e", "sso_new_server=s2").changed == 0
 

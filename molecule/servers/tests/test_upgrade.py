@@ -4,10 +4,8 @@ release that would break the environment.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from itertools import pairwise
-from typing import Any
 
 import pytest
 from support import releases
@@ -18,7 +16,6 @@ from support.report import Report
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(-1)]
 RESTART_ORDER = ["m2", "s1", "m1"]  # the standby, the plain server, the master
-MARGIN = 0.2  # seconds between systemd's report that a unit stops or runs, and the effect for callers
 
 Restarts = dict[str, list[tuple[float, float]]]
 
@@ -54,13 +51,6 @@ def install_partially(env: Environment, release: Release, hosts: list[str]) -> N
         env.ssh(host, f"rm -rf {target} && cp -aH /opt/ssod/current {target} && rm {target}/.wheelhouse")
 
 
-def last_restart(env: Environment, host: str) -> tuple[float, float]:
-    """When ssod was last stopped, and when it ran again. Test hosts share the clocks of this machine."""
-    unit = env.host(host).service("ssod").systemd_properties
-    offset = time.time() - time.monotonic()
-    return int(unit["ActiveExitTimestampMonotonic"]) / 1e6 + offset, int(unit["ActiveEnterTimestampMonotonic"]) / 1e6 + offset
-
-
 def schema(env: Environment) -> str:
     return env.sql("m1", "SELECT version_num FROM alembic_version")
 
@@ -71,7 +61,7 @@ def install(env: Environment, release: Release, restarts: Restarts) -> float:
         run = env.run_playbook("site")
     servers = [env.server(host) for host in RESTART_ORDER]
     assert {(server["version"], server["can_encrypt"]) for server in servers} == {(release.version, True)}
-    periods = [last_restart(env, host) for host in RESTART_ORDER]
+    periods = [env.last_restart(host) for host in RESTART_ORDER]
     assert periods[0][0] > run.started
     assert all(earlier[1] < next_release[0] for earlier, next_release in pairwise(periods)), periods
     for host, period in zip(RESTART_ORDER, periods, strict=True):
@@ -109,17 +99,9 @@ def test_release_whose_schema_would_break_the_servers_is_refused(env: Environmen
 
 
 def test_requests_fail_only_on_the_server_that_restarts(env: Environment, recording: Recording, restarts: Restarts, report: Report) -> None:
-    def failures_outside_restart(operation: str) -> list[dict[str, Any]]:
-        """A restart ends when systemd reports the unit as ready. Shortly before that, ssod already answers, but has no keyring."""
-        return [
-            line
-            for line in requests.failed(operation)
-            if not any(line["asked"] <= end + MARGIN and line["answered"] >= start - MARGIN for start, end in restarts[line["host"]])
-        ]
-
     requests = recording.read()
-    report.figures |= {"upgrade_decrypts": requests.count("decrypt"), "upgrade_refused_encrypts_elsewhere": len(failures_outside_restart("encrypt"))}
+    report.figures |= {"upgrade_decrypts": requests.count("decrypt"), "upgrade_refused_encrypts_elsewhere": len(requests.failed_outside("encrypt", restarts))}
     report.seconds("upgrade_longest_restart", max(end - start for periods in restarts.values() for start, end in periods))
     report.seconds("upgrade_longest_pause_of_encryption", max(requests.longest_pause(host, recording.began) for host in ("m2", "s1")))
-    assert failures_outside_restart("decrypt") == []
+    assert requests.failed_outside("decrypt", restarts) == []
     assert count_lost_values(env, requests, "s1") == 0

@@ -211,6 +211,16 @@ class Environment(Hosts):
         """The content of a server's ssod.toml."""
         return tomllib.loads(self.ssh(host, "cat /etc/ssod/ssod.toml"))
 
+    def last_restart(self, host: str) -> tuple[float, float]:
+        """When ssod was last stopped, and when it ran again, in seconds since 1970. Test hosts share the clocks of this machine."""
+        unit = self.host(host).service("ssod").systemd_properties
+        offset = time.time() - time.monotonic()
+        return int(unit["ActiveExitTimestampMonotonic"]) / 1e6 + offset, int(unit["ActiveEnterTimestampMonotonic"]) / 1e6 + offset
+
+    def rejected_rows(self, host: str) -> list[str]:
+        """The lines of a server's audit log that report a row without a valid signature."""
+        return [line for line in self.ssh(host, "cat /var/log/ssod/audit.log").splitlines() if "reject row" in line]
+
     def encryption_refusal(self, host: str) -> Any:
         """The problem with which a server refuses. None if it encrypts."""
         status, problem = self.request(host, "POST", "/v1/selftest", {})

@@ -6,7 +6,7 @@ import base64
 import json
 import time
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from itertools import pairwise
 from typing import Any, NamedTuple
@@ -20,6 +20,7 @@ PAUSE = 0.5  # seconds. A longer time without an encryption counts as a pause
 # The time between two requests of a probe (seconds). With this value, four probes take a sixth of a CPU core.
 PERIOD = 0.1
 SLOW_PERIOD = 0.4  # for scenarios that do not measure failovers
+RESTART_MARGIN = 0.2  # seconds between systemd's report that a unit stops or runs, and the effect for callers
 PROBE_OUTPUT = "/var/tmp/probe.jsonl"
 UNIT = f"""[Unit]
 After=ssod.service
@@ -120,6 +121,16 @@ class Requests:
 
     def failed(self, operation: str, hosts: Iterable[str] | None = None) -> list[dict[str, Any]]:
         return [line | {"host": host} for host in hosts or self.lines for line in self.lines[host] if line["op"] == operation and not line["ok"]]
+
+    def failed_outside(self, operation: str, restarts: Mapping[str, Iterable[tuple[float, float]]]) -> list[dict[str, Any]]:
+        """The failures while the host's own ssod was not restarting. A restart ends when systemd reports the unit as ready. Shortly before
+        that, ssod already answers, but has no keyring.
+        """
+        return [
+            line
+            for line in self.failed(operation)
+            if not any(line["asked"] <= end + RESTART_MARGIN and line["answered"] >= start - RESTART_MARGIN for start, end in restarts[line["host"]])
+        ]
 
     def first(self, host: str, operation: str, ok: bool, after: float) -> float | None:
         """When a host first answered this operation with success, or with an error if `ok` is false. Only requests after `after` count."""

@@ -17,18 +17,11 @@ from support.releases import Release
 from support.report import Report
 
 pytestmark = pytest.mark.incremental
-PREVIOUS = "db66aa6"
 
 
 @pytest.fixture(scope="module")
-def previous(tmp_path_factory: pytest.TempPathFactory) -> Release:
-    return releases.from_git(PREVIOUS, tmp_path_factory.mktemp("previous"))
-
-
-@pytest.fixture(scope="module")
-def decrypts(env: Environment, previous: Release) -> Callable[[str], bool]:
-    """Installs the previous release, and encrypts a value with it. Returns a function that checks a host."""
-    install(env, previous)
+def decrypts(env: Environment) -> Callable[[str], bool]:
+    """Encrypts a value with the previous release. Returns a function that checks a host."""
     where, plaintext = {"application": "kept", "context": "before"}, base64.b64encode(b"kept").decode()
     env.api("m1", "PUT", "/v1/applications/kept", {"enabled": True, "users": ["group:sso-admins"], "fields": []})
     ciphertext = env.api("m1", "POST", "/v1/encrypt", where | {"plaintext": plaintext})["ciphertext"]
@@ -60,6 +53,7 @@ def test_every_server_decrypts_after_each_kill_and_a_restart(env: Environment, d
         assert [host for host in env.servers if not decrypts(host)] == [], point
     report.figures["killed_at"] = points
     assert points
+    assert all(env.status(host)["rights"]["checked"] for host in env.servers)
     assert checksums(env, "previous") == before
 
 

@@ -1,0 +1,24 @@
+"""The previous release, and a way to start from it."""
+
+from __future__ import annotations
+
+import pytest
+from support import releases
+from support.environment import Environment
+from support.releases import Release
+
+PREVIOUS = "db66aa6"
+
+
+@pytest.fixture(scope="session")
+def previous(tmp_path_factory: pytest.TempPathFactory) -> Release:
+    return releases.from_git(PREVIOUS, tmp_path_factory.mktemp("previous"))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _start_from_the_previous_release(env: Environment, previous: Release) -> None:
+    """That release has no ledger. One that an earlier test has left would say that rights were checked before."""
+    with env.using(collections=previous.collections):
+        env.run_playbook("site")
+    for host in env.servers:
+        env.ssh(host, "rm -f /var/lib/ssod/ledger.json")
