@@ -13,7 +13,9 @@ import pytest
 from alembic.autogenerate import compare_metadata
 from alembic.runtime.migration import MigrationContext
 from concurrently import run_concurrently
+from postgres import Postgres
 from sqlalchemy import text, update
+from waiting import wait_for
 
 from ssod import __version__
 from ssod.db.database import Database
@@ -49,6 +51,21 @@ def test_migration_waits_while_another_process_writes_the_sqlite_file(tmp_path: 
         assert not wait([migrating], timeout=0.5).done, migrating.exception()
         first.execute("COMMIT")
         assert migrating.result()
+
+
+def test_migration_gives_way_to_a_request_that_locks_tables_in_another_order(postgres: Postgres) -> None:
+    """An export reads `config`, and then `application`."""
+    engine = create_database_engine(url := postgres.scratch_url())
+    upgrade(engine, "0011")
+    with ThreadPoolExecutor(1) as pool:
+        with engine.begin() as export:
+            export.execute(text("SELECT * FROM config"))
+            migration = pool.submit(migrate, url)
+            waiting = text("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'config'::regclass")
+            wait_for(lambda: export.scalar(waiting), "the migration waits for the export")
+            export.execute(text("SELECT * FROM application"))
+        assert migration.result()
+    engine.dispose()
 
 
 def test_database_reports_its_schema_version(empty_url: str) -> None:
