@@ -197,9 +197,15 @@ put the whole database back:
 sign a row with a stolen secret:
   can:
     - security/test_database_limits.py::test_retired_secret_signs_rows_until_it_is_pruned
-    - security/test_database_limits.py::test_pruned_secret_still_signs_rows_if_the_database_keeps_listing_it
   cannot:
     - security/test_database_limits.py::test_retired_secret_signs_rows_until_it_is_pruned
+    - security/test_database_limits.py::test_pruned_secret_signs_no_row_although_the_database_keeps_listing_it
+use a certificate of ssod that is neither enrolled nor revoked:
+  can:
+    - rights/test_forged_rows.py::test_a_server_without_a_keyring_follows_a_master_that_has_signed_its_own_enrolment
+  cannot:
+    - rights/test_forged_rows.py::test_a_standby_takes_no_secret_from_a_server_that_has_signed_its_own_enrolment
+    - rights/test_server_without_keyring.py::test_it_cannot_enrol_itself_or_spoil_its_enrolment
 get a row signed:
   can:
     - security/test_database_limits.py::test_adoption_signs_a_forged_row

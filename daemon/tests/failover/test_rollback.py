@@ -305,6 +305,7 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
 
 def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None:
     async def scenario(world: World) -> None:
+        world.checks_rights = False  # a pruned secret signs nothing (rights/test_signatures_in_rotation.py)
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
         night = timeline.snapshot()

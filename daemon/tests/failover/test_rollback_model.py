@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 import pytest
+from rights_fixtures import adopt
 from simulation import ADMIN, APP, Host, World
 from timeline import Snapshot, Timeline, drain
 
@@ -181,6 +182,8 @@ class Model:
         await master.repair.repair(ADMIN, dry_run=False)
         if master.node.view.rollback.loss_descriptions == ["the retirement of its current secret"]:
             await self.timeline.rotate(master)
+        # Only a prune, or a server without a keyring, leaves a row without a valid signature.
+        assert {row.cause for row in await adopt(master)} <= {"unchecked", "unsigned"}
         await self.timeline.settle()
         for host in self.enrolled():
             assert host.node.health.can_encrypt, host.node.health.summary()

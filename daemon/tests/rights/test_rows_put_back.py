@@ -5,18 +5,22 @@ from __future__ import annotations
 import asyncio
 from datetime import timedelta
 
+import msgspec
 import pytest
 from rights_fixtures import ANN, BOB, adopt, assert_filled, fill, put_application, put_value, read_value
 from simulation import ADMIN, World
 from simulation_fixtures import Run
-from sqlalchemy import select
+from sqlalchemy import Connection, event, select
+from sqlalchemy.exc import OperationalError
 from timeline import Timeline
 
-from ssod.core.rights import RowId
+from ssod.core.ha.ledger import Ledger
+from ssod.core.rights import RowId, Withdrawal
 from ssod.db.changes import Change
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS
-from ssod.errors import ApplicationDisabled, Forbidden, RowNotTrusted
+from ssod.errors import DatabaseUnavailable, Forbidden, RowNotTrusted, TicketsNotAllowed
+from ssod.mappings.service import MappingSpec
 
 
 def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) -> None:
@@ -38,7 +42,7 @@ def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) 
         with pytest.raises(Forbidden):
             await read_value(s2, BOB)
         assert s2.node.rights.problems == {RowId("application", ("store",)): "withdrawn"}
-        assert (await m2.repair.repair(ADMIN, dry_run=True)).repaired == ["the withdrawal of rights in application store"]
+        assert (await m2.repair.repair(ADMIN, dry_run=True)).repaired == ["the withdrawal of application/store/users/user:bob"]
         assert (await m2.repair.repair(ADMIN, dry_run=False)).changed
         assert not (await m2.repair.repair(ADMIN, dry_run=False)).changed
         assert (await m2.applications.get(ADMIN, "store")).users == ("user:ann",)
@@ -47,7 +51,7 @@ def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) 
     run(scenario)
 
 
-def test_a_tightened_setting_that_is_put_back_disables_the_application(run: Run) -> None:
+def test_a_tightened_setting_stays_tight_after_a_restore_and_its_repair(run: Run) -> None:
     async def scenario(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
@@ -56,9 +60,125 @@ def test_a_tightened_setting_that_is_put_back_disables_the_application(run: Run)
         night = timeline.snapshot()
         await put_application(m1, "erp", "user:ann", kind="individual", tickets_allowed=False)
         timeline.restore_database(night)
+        for step in (m1.authorizer.reload, lambda: m1.repair.repair(ADMIN, dry_run=False)):
+            await step()
+            with pytest.raises(TicketsNotAllowed):
+                await m1.tickets.issue(ANN, "erp")
+        await assert_filled(m1)
+
+    run(scenario)
+
+
+def test_a_restore_keeps_the_rights_that_were_granted_again(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        await fill(m1)
+        night = timeline.snapshot()
+        for host, users in ((m1, []), (s1, ["user:ann"])):
+            await host.sso.set_enabled(ADMIN, enabled=bool(users))
+            await host.roles.replace_members(ADMIN, "sso_auditor", users, dry_run=False)
+            await put_application(host, "store", "user:bob", *users)
+            await timeline.settle()
+        timeline.restore_database(night)
+        await assert_filled(await timeline.start("m1"))
+        await put_application(s1 := await timeline.start("s1"), "store", "user:bob")
+        timeline.restore_database(night)
+        await s1.authorizer.reload()
+        with pytest.raises(Forbidden):
+            await read_value(s1, ANN)
+
+    run(scenario)
+
+
+def test_a_new_application_with_the_same_name_does_not_bring_back_the_old_users(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        night = timeline.snapshot()
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await put_application(m1, "store", "user:ann")
+        timeline.restore_database(night)
         await m1.authorizer.reload()
-        with pytest.raises(ApplicationDisabled):
-            await m1.tickets.issue(ANN, "erp")
+        with pytest.raises(Forbidden):
+            await read_value(m1, BOB)
+
+    run(scenario)
+
+
+def test_a_removal_counts_although_the_answer_to_its_commit_is_lost(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        night = timeline.snapshot()
+
+        def commit_and_fail(connection: Connection) -> None:
+            connection.connection.commit()
+            raise OperationalError("COMMIT", None, OSError("the connection is lost"))
+
+        event.listen(m1.database.engine, "commit", commit_and_fail, once=True)
+        with pytest.raises(DatabaseUnavailable):
+            m1.access_repository.replace_role_members("sso_auditor", [])
+        assert timeline.sql("SELECT * FROM role_member") == []
+        timeline.restore_database(night)
+        assert m1.access_repository.read_policy().members == {}
+
+    run(scenario)
+
+
+def test_withdrawals_of_another_environment_do_not_count(run: Run) -> None:
+    """The host of s1 has belonged to another environment, in which Ann has lost the same role later."""
+
+    async def scenario(world: World) -> None:
+        other = Ledger("other", withdrawals={"role_member/sso_auditor/user:ann": Withdrawal(2**62, True)})
+        (world.root / "s1.ledger").write_bytes(msgspec.json.encode({"format": "holdfast ledger 1", "ledgers": [other]}))
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        await fill(m1)
+        await put_application(s1, "store", "user:ann")
+        await timeline.settle()
+        await assert_filled(s1)
+        assert list(m1.node.ledger.withdrawals) == ["application/store/users/user:bob"]
+
+    run(scenario)
+
+
+def test_a_partial_change_keeps_the_credentials_that_wait_for_the_repair(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        night = timeline.snapshot()
+        await m1.mappings.put(ADMIN, "erp", MappingSpec("user:ann", position=1), None, dry_run=False)
+        await put_value(m1, "second")
+        timeline.restore_database(night)
+        for request in (
+            lambda: m1.mappings.put_many(ADMIN, "erp", [MappingSpec("user:ann", "ANN")], dry_run=False),
+            lambda: m1.mappings.put_own(ANN, "erp", MappingSpec("user:ann", disabled_by_user=True), dry_run=False),
+            lambda: m1.mappings.get_own(ANN, "erp"),
+        ):
+            with pytest.raises(RowNotTrusted):
+                await request()
+        await m1.configs.put(ADMIN, "store", "in", {}, None, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False)
+        assert (await m1.credentials.look_up_own(ANN, "erp")).credentials == {"x": "pw"}
+        assert (await m1.configs.get(ANN, "store", "in", reveal=True)).properties == {}
+
+    run(scenario)
+
+
+def test_a_server_whose_clock_is_ahead_accepts_what_another_creates_again(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await put_application(m1, "store", "user:ann")
+        world.clock.start_time += timedelta(days=400)
+        await put_value(m1, "first")
+        await m1.configs.delete(ADMIN, "store", "in", dry_run=False)
+        world.clock.start_time -= timedelta(days=400)
+        await put_value(s1, "second")
+        assert await read_value(m1) == "second"
 
     run(scenario)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from rights_fixtures import ANN, adopt, assert_filled, fill, put_application
+from servers import IDENTITY
 from simulation import ADMIN, APP, Host, World
 from simulation_fixtures import Run
 from timeline import Timeline
@@ -12,6 +13,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.errors import NoKeyring
 from ssod.mappings.service import MappingSpec
+from ssod.secret.backup import BackupDecryptionKey, encrypt_backup
 
 
 def signing_keys(timeline: Timeline) -> set[object]:
@@ -82,6 +84,24 @@ def test_a_server_that_has_missed_the_rotation_keeps_the_rights_that_it_has_chec
     run(scenario)
 
 
+def test_the_repair_signs_the_rights_from_before_a_prune_that_the_master_remembers(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, _ = await timeline.begin("m1", "s1")
+        night = timeline.snapshot()
+        new = await timeline.rotate(m1)
+        await timeline.prune(m1)
+        timeline.restore_database(night)
+        await timeline.settle()
+        assert (await m1.repair.repair(ADMIN, dry_run=False)).missing_key_ids == []
+        assert signing_keys(timeline) == {new}
+        await timeline.start("m1")
+        s1 = await timeline.start("s1")
+        assert s1.encryption.encrypt(ADMIN, await s1.authorizer.load_application(APP.name), "c", [b"value"])
+
+    run(scenario)
+
+
 @pytest.mark.parametrize("way_out", ["backup", "adoption"])
 def test_a_database_from_before_a_prune_needs_the_pruned_secret_or_an_adoption(run: Run, way_out: str) -> None:
     async def scenario(world: World) -> None:
@@ -97,7 +117,8 @@ def test_a_database_from_before_a_prune_needs_the_pruned_secret_or_an_adoption(r
         assert (await m1.repair.repair(ADMIN, dry_run=False)).missing_key_ids == [old.current.id.hex()]
         assert s1.node.keyring is None, "the master cannot check this enrolment"
         if way_out == "backup":
-            await m1.ha.keyring_store.add_secrets(old)
+            content, _ = await encrypt_backup(old, None, [str(IDENTITY.to_public())])
+            await m1.secret.restore(ADMIN, content, BackupDecryptionKey(identity=str(IDENTITY)), dry_run=False)
         else:
             assert {row.cause for row in await adopt(m1)} == {"unchecked"}
             await timeline.prune(m1)

@@ -204,13 +204,13 @@ def test_retired_secret_signs_rows_until_it_is_pruned(own_scene: Scene) -> None:
 
 
 @pytest.mark.slow
-def test_pruned_secret_still_signs_rows_if_the_database_keeps_listing_it(own_scene: Scene) -> None:
+def test_pruned_secret_signs_no_row_although_the_database_keeps_listing_it(own_scene: Scene) -> None:
     rotate(own_scene)
     with own_scene.editing() as database:
         database.run("CREATE TRIGGER keep BEFORE DELETE ON master_key BEGIN SELECT RAISE(IGNORE); END")
     (pruned,) = own_scene.m1.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})["pruned"]
     assert pruned in own_scene.m1.status()["held_key_ids"]
-    assert forged_role_works(own_scene, "late")
+    assert not forged_role_works(own_scene, "late")
 
 
 @pytest.mark.slow

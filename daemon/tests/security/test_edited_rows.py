@@ -169,7 +169,8 @@ def change_mappings_without_their_credentials(scene: Scene, applications: list[A
         for principal, mapping in app.mappings.items():
             body = {"external_id": mapping["external_id"], "position": mapping.get("position", 0)}
             status, answer = scene.m1.call("PUT", f"{app.path}/mappings/{principal}", body)
-            assert status == 200 or answer["type"].endswith(":external-id-taken")  # a forged mapping may have the account
+            # A forged mapping may have the account.
+            assert status == 200 or answer["type"].endswith((":row-not-trusted", ":external-id-taken"))
 
 
 def add_a_user_to_applications(scene: Scene, applications: list[App]) -> None:

@@ -18,6 +18,7 @@ from ssod.core.access import ROLES_BY_RIGHT, Caller, Role, RoleGrants, effective
 from ssod.core.ha.ledger import LedgerRevocation
 from ssod.core.names import VALID_NAME_PATTERN
 from ssod.db.records import Application, Revocation
+from ssod.db.signing.tables import PRINCIPAL_COLUMNS
 from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
 
 # If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RIGHTS_RELOAD_SECONDS
@@ -150,6 +151,22 @@ class Authorizer:
         self.disabled_at = policy.disabled_at
         self._stored_revocations = policy.revoked
         self._merge_revocations()
+
+    def drop_withdrawn(self, rights: Iterable[str]) -> None:
+        """Stop granting these rights (core/rights.py), although the database cannot be read. The next reload replaces this."""
+        members = self.stored_grants.members_by_role()
+        for right in rights:
+            match right.split("/", 2):
+                case ["role_member", role, principal] if role in members:
+                    members[role] -= {principal}
+                case ["environment", _]:
+                    self.disabled_at = self.disabled_at or self._repository.rights.host.utc_now()
+                case ["application", name, *detail] if self._applications is not None and name in self._applications:
+                    column, _, principal = "".join(detail).partition("/")
+                    if column not in PRINCIPAL_COLUMNS or principal in getattr(self._applications[name], column):
+                        del self._applications[name]
+        self.stored_grants = RoleGrants.from_members(members)
+        self._grants = self.configured_grants | self.stored_grants
 
     def set_ledger_revocations(self, revocations: Iterable[LedgerRevocation]) -> None:
         """Refuse these certificates, even if the database does not list them."""

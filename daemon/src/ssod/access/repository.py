@@ -47,11 +47,11 @@ def read_role_members(connection: Connection) -> Members:
 def _sso_disabled_at(connection: Connection, row: Columns) -> datetime | None:
     """If no server has signed that SSO is enabled, it is disabled."""
     signer = signer_of(connection)
-    verdict = signer.check(SSO_SWITCH, row)
+    had_keyring, verdict = signer.keyring is not None, signer.check(SSO_SWITCH, row)
     if row["disabled_at"] is not None:
         return as_utc(row["disabled_at"])
-    # Without a keyring, a server gives no value anyway. With one, it must not trust a signature that names an unknown secret.
-    return None if verdict.grants or signer.keyring is None else signer.state.host.utc_now()
+    # A server without a keyring has no value to give, and reads this again when it gets one.
+    return None if verdict.grants or not had_keyring else signer.state.host.utc_now()
 
 
 class AccessRepository(Repository):

@@ -246,7 +246,7 @@ class ConfigService(ServiceBase):
             keyring = self._node.keyring_for_decryption()
             permit.audit("compare configuration", subject, _format_envelope_key_ids(before.envelopes))
             changes = diff_encrypted_fields(keyring, place, before.envelopes, values)
-        if dry_run or (before is not None and not changes):
+        if dry_run or (before is not None and before.rejected is None and not changes):
             return version, changes
 
         async def write(keyring: Keyring) -> int:

@@ -306,7 +306,7 @@ class ApplicationRepository(Repository):
 
     def get_config(self, application: str, name: str, *, to_replace: bool = False) -> ConfigRecord:
         """Read a configuration with its values, with a single request to the database. Raises ConfigNotFound, and the errors of
-        `RowSigner.require`. With `to_replace`, a rejected configuration has no values instead.
+        `RowSigner.require`. With `to_replace`, it returns a rejected configuration as such.
         """
         config, value, signer = t.config.c, t.config_value.c, RowSigner(self._database.rights)
         rows = self._database.fetch_all(
@@ -317,11 +317,12 @@ class ApplicationRepository(Repository):
         if not rows:
             raise _config_not_found_error(application, name)
         envelopes = {row.field: row.envelope for row in rows if row.field is not None}
+        record = ConfigRecord(application, name, rows[0].version, as_utc(rows[0].updated_at), envelopes)
         if not to_replace:
             signer.require(CONFIGS, rows[0]._mapping, envelopes)
-        elif signer.is_rejected(CONFIGS, rows[0]._mapping, envelopes):
-            envelopes = {}
-        return ConfigRecord(application, name, rows[0].version, as_utc(rows[0].updated_at), envelopes)
+        elif cause := signer.check_to_replace(CONFIGS, rows[0]._mapping, envelopes):
+            return record._replace(envelopes={}, rejected=cause)
+        return record
 
     def put_config(self, desired: ConfigRecord, key_id: bytes, if_version: int) -> int:
         """Store a configuration whose values were encrypted with the secret `key_id`, and return its new version.

@@ -48,8 +48,8 @@ class ApplicationService(ServiceBase):
         # Only this type gives more than the others: the credentials of a host to all users on it.
         if before is not None and before.rejected and spec.type is None and before.type is ApplicationType.HOST_GROUP:
             raise InvalidValue(
-                f"the row of application {after.name} is rejected, so its type {before.type} may be forged",
-                next_step="name the type",
+                f"the stored row of application {after.name} is rejected, so its type {before.type} may be forged",
+                next_step="name the type that the application must have",
             )
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)

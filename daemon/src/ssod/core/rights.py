@@ -4,17 +4,29 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from typing import Literal, NamedTuple
 
+from ssod.errors import RowNotTrusted
+
 # Why a row does not count.
 #   unsigned   it has no signature
 #   altered    the signature does not fit the row
 #   withdrawn  somebody has taken away a right in it since it was signed
 #   outdated   this server has seen a newer version, or its deletion
-#   unchecked  this server lacks the secret to tell
+#   unchecked  this server lacks the secret to tell, or that secret is pruned
 Cause = Literal["unsigned", "altered", "withdrawn", "outdated", "unchecked"]
 
-# For each right that was taken away: the time of signing of the last row that had it. A right is a text such as
-# `application/billing/users/user:ann`, which begins with the table and the key of its row.
-Withdrawals = Mapping[str, int]
+
+class Withdrawal(NamedTuple):
+    """Rows that were signed up to the time `at` lack the right. If the right was granted again at that time, the withdrawal has
+    ended, so that a restore does not take the right away. Of two entries, the greater one counts.
+    """
+
+    at: int
+    is_active: bool
+
+
+# A right is a text such as `application/billing/users/user:ann`, which begins with the table and the key of its row.
+Withdrawals = Mapping[str, Withdrawal]
+NEVER_WITHDRAWN = Withdrawal(0, False)
 
 HINT_REJECTED_ROWS = (
     "after a restore, run `ssoctl database repair` on the master; otherwise see `ssoctl rights check` and"
@@ -26,7 +38,7 @@ CAUSE_DESCRIPTIONS: dict[Cause, str] = {
     "altered": "it was changed outside the SSO servers",
     "withdrawn": "it has a right that was taken away",
     "outdated": "it is older than a version that this server has seen",
-    "unchecked": "this server lacks the master secret to check it",
+    "unchecked": "this server lacks the master secret that has signed it, or that secret is pruned",
 }
 
 
@@ -74,15 +86,22 @@ def judge_age(signature: Signature, rights: Collection[str], withdrawals: Withdr
     """Whether somebody has put back a row that a server once signed. `newest` is the time of the newest signature that this server
     has seen for it.
     """
-    if withdrawn := frozenset(right for right in rights if withdrawals.get(right, -1) >= signature.signed_at):
+    entries = {right: withdrawals.get(right, NEVER_WITHDRAWN) for right in rights}
+    if withdrawn := frozenset(right for right, each in entries.items() if each.is_active and each.at >= signature.signed_at):
         return Verdict("withdrawn", signature, withdrawn)
     return Verdict("outdated" if signature.signed_at < newest else None, signature)
 
 
-def merge_withdrawals(ours: dict[str, int], theirs: Withdrawals) -> dict[str, int]:
+def merge_withdrawals(ours: dict[str, Withdrawal], theirs: Withdrawals) -> dict[str, Withdrawal]:
     """Returns `ours` itself if nothing is new, so that a comparison of two large ledgers is quick."""
-    new = {right: at for right, at in theirs.items() if at > ours.get(right, -1)} if theirs is not ours else {}
+    new = {right: each for right, each in theirs.items() if each > ours.get(right, NEVER_WITHDRAWN)} if theirs is not ours else {}
     return ours | new if new else ours
+
+
+def rejected_row_error(row: RowId, cause: Cause) -> RowNotTrusted:
+    return RowNotTrusted(
+        f"{row} is refused: {CAUSE_DESCRIPTIONS[cause]}", next_step=f"write all of it again, or delete it; {HINT_REJECTED_ROWS}"
+    )
 
 
 def describe_rejected_rows(rows: Collection[RowId]) -> str | None:

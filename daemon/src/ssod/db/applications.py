@@ -10,7 +10,7 @@ from ssod.core.rights import Verdict, row_right
 from ssod.db import schema as t
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import APPLICATIONS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, part_right
+from ssod.db.signing.tables import APPLICATIONS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, detail_right
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
@@ -39,36 +39,48 @@ def _parse_application(row: Columns) -> Application:
     )
 
 
-def without_withdrawn_rights(row: Columns, withdrawn: frozenset[str]) -> dict[str, Any]:
-    """Remove the withdrawn principals, and mask the fields that were masked since. If a setting was withdrawn, disable the
-    application too.
-    """
+def is_well_formed_application(row: Columns) -> bool:
+    """A row that no server has written may have any JSON."""
+    try:
+        msgspec.convert([row[column] for column in PRINCIPAL_COLUMNS], list[list[str]])
+        msgspec.json.encode(_parse_application(row))
+    except (msgspec.ValidationError, ValueError):
+        return False
+    return True
+
+
+def without_withdrawn_rights(row: Columns, withdrawn: frozenset[str]) -> dict[str, Any] | None:
+    """The row without the withdrawn principals and settings. None if the application was deleted, or has got another type."""
     own_right = row_right(APPLICATIONS.row_id(row))
-    rights = {column: {part_right(own_right, column, each): each for each in row[column]} for column in PRINCIPAL_COLUMNS}
-    kept = {column: [each for right, each in rights[column].items() if right not in withdrawn] for column in PRINCIPAL_COLUMNS}
-    unmasked = {part_right(own_right, "unmasked", field["name"]): field for field in row["fields"]}
-    fields = [field | {"masked": True} if right in withdrawn else field for right, field in unmasked.items()]
-    strict = {flag: not value for flag, value in PERMISSIVE_FLAGS.items() if part_right(own_right, "flags", flag) in withdrawn}
-    is_enabled = row["enabled"] and not withdrawn.difference(*rights.values(), unmasked)
+    if not withdrawn.isdisjoint({own_right, detail_right(own_right, "type", row["type"])}):
+        return None
+    kept = {
+        column: [each for each in row[column] if detail_right(own_right, column, each) not in withdrawn]
+        for column in PRINCIPAL_COLUMNS
+    }
+    strict = {flag: not value for flag, value in PERMISSIVE_FLAGS.items() if detail_right(own_right, "flags", flag) in withdrawn}
+    fields = [
+        each | {"masked": True} if detail_right(own_right, "unmasked", each["name"]) in withdrawn else each
+        for each in row["fields"]
+    ]
+    is_enabled = row["enabled"] and f"{own_right}/enabled" not in withdrawn
     return {**row, **kept, "fields": fields, "flags": row["flags"] | strict, "enabled": is_enabled}
 
 
 def _application_without_rights(row: Columns) -> Application:
     """Keep the fields and the type, so that an administrator can write the application again without losing its data."""
     harmless = {**row, "enabled": False, "administrators": [], "users": [], "flags": {}}
-    try:
-        application = _parse_application(harmless)
-    except (msgspec.ValidationError, ValueError):
-        application = _parse_application(harmless | {"fields": [], "type": ApplicationType.CONFIG_STORE})
+    if not is_well_formed_application(harmless):
+        harmless |= {"fields": [], "type": ApplicationType.CONFIG_STORE}
+    application = _parse_application(harmless)
     return application._replace(fields=tuple(msgspec.structs.replace(each, masked=True) for each in application.fields))
 
 
 def _application_from_verdict(row: Columns, verdict: Verdict) -> Application:
     if verdict.grants:
         return _parse_application(row)
-    if verdict.withdrawn and row_right(APPLICATIONS.row_id(row)) not in verdict.withdrawn:
-        return _parse_application(without_withdrawn_rights(row, verdict.withdrawn))._replace(rejected=verdict.cause)
-    return _application_without_rights(row)._replace(rejected=verdict.cause)
+    remaining = without_withdrawn_rights(row, verdict.withdrawn) if verdict.withdrawn else None
+    return (_parse_application(remaining) if remaining else _application_without_rights(row))._replace(rejected=verdict.cause)
 
 
 def application_from_row(connection: Connection, row: Any) -> Application:

@@ -168,16 +168,21 @@ class Database:
     def transaction_on(self, engine: Engine) -> Iterator[Connection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
-            announced, signer = TransactionChanges(), RowSigner(self.rights)
+            announced, signer, is_committing = TransactionChanges(), RowSigner(self.rights), False
             try:
                 with engine.begin() as connection:
                     pending = collect_announced_changes(connection)
                     signer.attach(connection)
                     yield connection
-                    announced = pending  # the commit can succeed even if its answer is lost, so pass on the changes
+                    # The commit can succeed even if its answer is lost, so pass on the changes and the withdrawals.
+                    announced, is_committing = pending, True
                     if self.dialect_name == "postgresql":
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
+            except SQLAlchemyError:
+                if is_committing:
+                    signer.commit_withdrawals()
+                raise
             finally:
                 if announced.changes:
                     for subscriber in self._subscribers:

@@ -79,6 +79,8 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
     if lock or share:
         statement = statement.with_for_update(read=share, of=t.environment)
     row = connection.execute(statement).one()
+    if lock:
+        signer_of(connection).use_database_clock(row.clock)
     keys_query = select(t.master_key).order_by(t.master_key.c.created_at)
     if (lock or share) and connection.dialect.name == "postgresql":
         keys_query = keys_query.add_columns(_SHORT_LOCK_TIMEOUT)

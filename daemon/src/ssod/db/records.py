@@ -234,19 +234,21 @@ class ConfigEntry(NamedTuple):
 
 
 class ConfigRecord(NamedTuple):
-    """A configuration as stored: encrypted values by field, never plaintext."""
+    """A configuration as stored: encrypted values by field, never plaintext. A `rejected` one has no values here."""
 
     application: str
     name: str
     version: int
     updated_at: datetime
     envelopes: dict[str, bytes]
+    rejected: Cause | None = None
 
 
 class Mapping(NamedTuple):
     """The external account of a principal in an application. `key_ids` has the id of the master secret that encrypts each field.
 
-    If the mapping does not exist yet, `version` is 0 and `updated_at` is None.
+    If the mapping does not exist yet, `version` is 0 and `updated_at` is None. If the stored row does not count, `rejected` says
+    why, and only the principal and the version are real.
     """
 
     principal: str
@@ -257,6 +259,7 @@ class Mapping(NamedTuple):
     version: int
     updated_at: datetime | None
     key_ids: dict[str, bytes]
+    rejected: Cause | None = None
 
     @property
     def enabled(self) -> bool:

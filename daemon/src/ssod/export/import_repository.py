@@ -4,6 +4,7 @@ encrypted.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -14,6 +15,7 @@ from ssod.access.repository import read_role_members
 from ssod.applications.repository import application_to_row, lock_and_require_current_key
 from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
 from ssod.core.mappings import requires_unique_external_ids
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce_changes
@@ -21,6 +23,7 @@ from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
+from ssod.db.signing.rows import read_row_with_values
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
@@ -57,13 +60,22 @@ class StoreRows(NamedTuple):
         return names
 
 
-def _read_field_values_by_owner(
-    connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]
-) -> dict[Key, dict[str, bytes]]:
-    values: dict[Key, dict[str, bytes]] = {}
-    for row in read_rows_by_keys(connection, table, keys):
-        values.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row.envelope
-    return values
+def _read_with_values(
+    connection: Connection, table: SignedTable, keys: Sequence[Key]
+) -> Iterator[tuple[Columns, dict[str, bytes]]]:
+    """Raises the errors of `RowSigner.require`, because an import must not call a rejected row unchanged."""
+    assert table.values is not None  # noqa: S101  for the type checker
+    signer = signer_of(connection)
+    values: defaultdict[RowId, dict[str, bytes]] = defaultdict(dict)
+    for value in read_rows_by_keys(connection, table.values.table, keys):
+        values[table.row_id(value._mapping)][value.field] = value.envelope
+    for row in read_rows_by_keys(connection, table.table, keys):
+        row_id = table.row_id(row._mapping)
+        is_doubtful = signer.is_checked and signer.inspect(table, row._mapping, values[row_id]).cause is not None
+        # A server may have written the row between the two statements.
+        if is_doubtful and (again := read_row_with_values(connection, table, row_id.key)):
+            signer.require(table, *again)
+        yield row._mapping, values[row_id]
 
 
 def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
@@ -82,20 +94,15 @@ class ImportRepository(Repository):
         mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in imported.mappings]
         units = [(unit.unit, unit.credential) for unit in imported.unit_credentials]
         with index_scan_transaction(self._database) as connection:
-            config_values = _read_field_values_by_owner(connection, t.config_value, CONFIGS.key_columns, configs)
-            mapping_values = _read_field_values_by_owner(connection, t.mapping_value, MAPPINGS.key_columns, mappings)
+            grants = list(read_rows_by_keys(connection, t.unit_credential, units))
+            for row in grants:
+                signer_of(connection).require(UNIT_GRANTS, row._mapping)
             return StoreRows(
                 read_applications(connection, imported.application_names()),
                 read_role_members(connection),
-                [
-                    config_from_row(row._mapping, config_values.get((row.application, row.name), {}))
-                    for row in read_rows_by_keys(connection, t.config, configs)
-                ],
-                [
-                    application_mapping_from_row(row._mapping, mapping_values.get((row.application, row.principal), {}))
-                    for row in read_rows_by_keys(connection, t.mapping, mappings)
-                ],
-                [grant_from_row(row) for row in read_rows_by_keys(connection, t.unit_credential, units)],
+                [config_from_row(*each) for each in _read_with_values(connection, CONFIGS, configs)],
+                [application_mapping_from_row(*each) for each in _read_with_values(connection, MAPPINGS, mappings)],
+                list(map(grant_from_row, grants)),
             )
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:

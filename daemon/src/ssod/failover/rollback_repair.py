@@ -48,6 +48,10 @@ def plan_rollback_repair(
     )
 
 
+def _describe_withdrawal(right: str) -> str:
+    return "that SSO is disabled" if right.startswith("environment/") else f"the withdrawal of {right}"
+
+
 class RollbackRepairService(ServiceBase):
     def __init__(
         self, context: ServiceContext, mastership: MastershipService, repository: RollbackRepairRepository, rights: RightsRepository
@@ -96,10 +100,10 @@ class RollbackRepairService(ServiceBase):
         """Repair the environment and the rights. Returns a phrase for each repaired row."""
         node = self._node
         has_losses = bool(node.view.rollback.repairable_losses(node.keyring))
+        has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
+        rows = await self._repair_rights(permit, dry_run=dry_run) if has_rights else []
         if has_losses and not dry_run:
             await self._write_back_losses(permit)
-        has_rights = node.rights.is_checked and node.keyring is not None
-        rows = await self._repair_rights(permit, dry_run=dry_run) if has_rights else []
         if (has_losses or has_rights) and not dry_run:
             await self._authorizer.reload()
             await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
@@ -116,7 +120,7 @@ class RollbackRepairService(ServiceBase):
         withdrawn = await self._executor(self._rights.repair, node.clock.now().utc, dry_run=dry_run)
         if not dry_run:
             await self._ledger_sync.publish(Ledger(node.ledger.environment, repairs=node.ledger.repairs + 1))
-        return [*(f"the withdrawal of rights in {row}" for row in withdrawn), *(f"{row} as the current version" for row in older)]
+        return [*(_describe_withdrawal(right) for right in withdrawn), *(f"{row} as the current version" for row in older)]
 
     async def _write_back_losses(self, permit: Permit) -> None:
         node = self._node

@@ -80,8 +80,8 @@ def _read_for_change(
     rows = connection.execute(_select_mappings_with_values(connection, application, principals))
     found = _sealed_mappings_from_rows(rows, application, principals)
     for principal, (row, sealed) in found.items():
-        if signer.is_rejected(MAPPINGS, row, sealed.envelopes):
-            blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {})
+        if cause := signer.check_to_replace(MAPPINGS, row, sealed.envelopes):
+            blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {}, cause)
             found[principal] = row, EncryptedMapping(blank, {})
     return found
 
@@ -182,7 +182,7 @@ class MappingRepository(Repository):
                 old, kept = stored.get(mapping.principal, (None, EncryptedMapping(mapping, {})))
                 row = mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive)
                 rows.append(signer_of(connection).sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
-                if old is not None and (envelopes is not None or not kept.envelopes):
+                if old is not None and (envelopes is not None or kept.mapping.rejected):
                     replaced.append(mapping.principal)
             self._upsert_rows(connection, application, rows)
             self._replace_credentials(connection, application, changes, replaced)

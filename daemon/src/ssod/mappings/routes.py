@@ -21,6 +21,7 @@ from ssod.errors import (
     NoCredentials,
     NoKeyring,
     NotBackedUp,
+    RowNotTrusted,
     TicketRejected,
     TicketsNotAllowed,
     VersionConflict,
@@ -36,7 +37,7 @@ MAPPING_LIST_PARAMETERS = (
     QueryParameter("limit", Annotated[int, msgspec.Meta(ge=1, le=MAX_ITEMS_PER_BATCH)], "How many at most."),
     QueryParameter("external_id", str, "Only those of this external account."),
 )
-OWN_MAPPING_ERRORS = (*APPLICATION_ERRORS, InvalidValue, MappingNotFound)
+OWN_MAPPING_ERRORS = (*APPLICATION_ERRORS, InvalidValue, MappingNotFound, RowNotTrusted)
 CREDENTIAL_LOOKUP_ERRORS = (*OWN_MAPPING_ERRORS, MappingDisabled, NoCredentials, *DECRYPT_ERRORS)
 
 

@@ -23,6 +23,7 @@ from ssod.core.mappings import (
     strip_surrounding_space,
     supports_mappings,
 )
+from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.records import Application, EncryptedMapping, Mapping, MappingChange
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound
 from ssod.mappings.repository import MappingRepository
@@ -161,7 +162,7 @@ class MappingService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "manage own mapping", application, audit="never")
         _require_individual_application(application)
-        return (await self._get_stored(application, call.caller.name)).mapping
+        return await self._get_stored_own(application, call.caller.name)
 
     async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingWriteResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
@@ -192,7 +193,7 @@ class MappingService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual_application(application)
-        mapping = (await self._get_stored(application, call.caller.name)).mapping
+        mapping = await self._get_stored_own(application, call.caller.name)
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
             raise MappingDisabled(
@@ -212,6 +213,12 @@ class MappingService(ServiceBase):
             )
         return stored.get(principal) or stored[normalize_principal(principal)]
 
+    async def _get_stored_own(self, application: Application, principal: str) -> Mapping:
+        """Only administrators see a rejected mapping, so that they can replace or delete it."""
+        mapping = (await self._get_stored(application, principal)).mapping
+        _refuse_if_rejected(application, mapping)
+        return mapping
+
     async def _delete(self, permit: Permit, application: Application, mapping: Mapping) -> None:
         permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
         await self._executor(self._repository.delete, application.name, mapping.principal, mapping.version)
@@ -220,7 +227,7 @@ class MappingService(ServiceBase):
         self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec, *, dry_run: bool
     ) -> MappingWriteResult:
         self._validate(application, [desired], {desired.principal: before} if before else {})
-        if (before is None or not before.mapping.external_id) and desired.external_id is None:
+        if before is None and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="name the account in the other system")
         result = self._diff_against_stored(permit, application, before, desired)
         if dry_run or not result.changed:
@@ -242,6 +249,9 @@ class MappingService(ServiceBase):
         conditions = []
         for spec in desired:
             before = stored.get(spec.principal)
+            # A part of a rejected mapping cannot be kept, and its credentials may only wait for a repair or an adoption.
+            if before is not None and (not spec.external_id or (spec.credentials is None and fields)):
+                _refuse_if_rejected(application, before.mapping)
             problem = mapping_problem(application.type, fields, spec.principal, spec.credentials or (), is_new=before is None)
             if problem := problem or external_id_problem(spec.external_id, before.mapping.external_id if before else None):
                 conditions.append(f"{spec.principal}: {problem}")
@@ -294,7 +304,7 @@ class MappingService(ServiceBase):
             changes.append(self._build_encrypted_change(keyring, application, result, each))
         now = self._node.clock.now().utc
         await self._executor(self._repository.put, application.name, changes, key_id, now)
-        return [mapping._replace(version=mapping.version + 1, updated_at=now) for mapping, _ in changes]
+        return [mapping._replace(version=mapping.version + 1, updated_at=now, rejected=None) for mapping, _ in changes]
 
     def _build_encrypted_change(
         self, keyring: Keyring | None, application: Application, result: MappingWriteResult, desired: MappingSpec
@@ -307,6 +317,11 @@ class MappingService(ServiceBase):
         envelopes = encrypt_fields(keyring, place, desired.credentials, self._random)
         key_ids = dict.fromkeys(envelopes, keyring.current.id)
         return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
+
+
+def _refuse_if_rejected(application: Application, mapping: Mapping) -> None:
+    if mapping.rejected is not None:
+        raise rejected_row_error(RowId("mapping", (application.name, mapping.principal)), mapping.rejected)
 
 
 def _require_individual_application(application: Application) -> None:

@@ -57,6 +57,8 @@ class LedgerStore:
         except (OSError, ValueError, *MSGSPEC_DECODE_ERRORS) as error:
             self._warn(f"{self._path} cannot be read, so it is rebuilt from the database and the other servers: {error}")
             return
+        for other in self._other_ledgers:
+            self._node.rights.withdraw(other.environment, other.withdrawals)
         self._saved = ledger
         self._set_if_changed(ledger)
 
@@ -66,8 +68,9 @@ class LedgerStore:
         # Whoever edits the database can change the environment's id and change it back. That is no repair.
         if ledger.environment == self._node.ledger.environment and ledger.repairs > self._node.ledger.repairs:
             self._node.rights.forget_seen()
-        self._node.rights.withdraw(ledger.withdrawals)
+        self._node.rights.withdraw(ledger.environment, ledger.withdrawals)
         self._node.view.set_ledger(ledger)
+        self._node.rights.note_secrets_changed()  # a prune may have been cancelled
         self._on_change(ledger.active_revocations(self._node.clock.now().utc))
         if self._node.state.mastership is not Mastership.PASSIVE:
             self._node.wake_waiters()  # the other servers learn the new digest

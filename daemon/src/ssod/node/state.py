@@ -112,7 +112,7 @@ class Node:
 
     def _on_keyring_change(self) -> None:
         self.wake_waiters()
-        self.rights.note_keyring_change()
+        self.rights.note_secrets_changed()
 
     def wake_waiters(self) -> None:
         self._changed.set()
@@ -151,7 +151,8 @@ class Node:
 
     def may_lack_secret(self, key_id: bytes) -> bool:
         """Another server may have missed a rotation. Only the master knows every secret that exists."""
-        return self.state.mastership is Mastership.PASSIVE or key_id in self.view.rollback.needed
+        may_be_newer = self.state.mastership is Mastership.PASSIVE and key_id not in self.pruned_key_ids
+        return may_be_newer or key_id in self.view.rollback.needed
 
     def require_master(self) -> None:
         mastership, state = self.recheck_mastership(), self.state
@@ -200,6 +201,14 @@ class Node:
     @property
     def ledger(self) -> Ledger:
         return self.view.ledger
+
+    @property
+    def pruned_key_ids(self) -> frozenset[bytes]:
+        return self.ledger.pruned_key_ids
+
+    @property
+    def environment_id(self) -> str:
+        return (self.keyring or self.ledger).environment
 
     @property
     def key_id(self) -> str | None:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import Rollback
 from ssod.core.ha.state import Instant
@@ -29,6 +30,7 @@ class DatabaseView:
         self.listed: dict[str, ServerRecord] = {}  # a restored database may also list servers that were removed since
         self.roster: str | None = None
         self._roster_basis: object = None
+        self._has_checked_a_server = False
         # What this server has seen, why it cannot store that, and what the database has lost of it.
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
@@ -54,12 +56,12 @@ class DatabaseView:
         self.listed = {server.name: self.with_local_last_seen(server) for server in servers}
         self.roster, self.reports_read_at = environment.roster, now.monotonic
         self._roster_basis = basis
+        self._has_checked_a_server |= any(server.is_signed for server in servers)
         self.update_enrolled()
 
     def roster_basis(self) -> object:
         """What decides whether the signature of an enrolment is valid, besides the row."""
-        keyring = self._rights.host.keyring
-        return (keyring.keys.keys() if keyring is not None else None), self._rights.withdrawals, self._rights.is_checked
+        return self._rights.signing_key_ids(), self.rollback.needed, self._rights.withdrawals, self._rights.is_checked
 
     def known_roster(self) -> str | None:
         """The roster of the present list of servers. None if the list must be read again, even if it has not changed."""
@@ -69,6 +71,17 @@ class DatabaseView:
         """A server that cannot check an enrolment may talk to that server to get the secret, but gives none away."""
         server = self.enrolled.get(name)
         return server is not None and (server.is_signed is True or not self._rights.is_checked)
+
+    def believes(self, name: str, offered: Keyring | None) -> bool:
+        """Whether to take the ledger and the keyring `offered` from a server. Its secrets could sign rights.
+
+        If this server cannot check the enrolment, the other one must have a secret in common with it. A server that starts with no
+        keyring, or with one from long ago, cannot ask for that, and relies on the certificate alone.
+        """
+        held = self._rights.host.keyring
+        if held is None or self.may_get_keyring(name) or not self._has_checked_a_server:
+            return True
+        return offered is not None and bool((held.keys.keys() & offered.keys.keys()) - self.ledger.pruned_key_ids)
 
     def update_enrolled(self) -> None:
         """Leave out the servers whose removal is in the ledger, and those whose enrolment no server has signed."""

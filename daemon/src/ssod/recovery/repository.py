@@ -17,7 +17,7 @@ from ssod.db.environment import read_environment
 from ssod.db.records import Environment
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS, Columns, Envelopes, SignedTable
+from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
 from ssod.errors import RestoreRefused
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
 
@@ -114,19 +114,10 @@ class RecoveryRepository(Repository):
             )
 
 
-def _sign_if_valid(
-    connection: Connection, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
-) -> dict[str, Any]:
-    """Sign the new form of a row only if a server has signed the old one. `values` are those of both."""
-    signer = signer_of(connection)
-    is_valid = signer.inspect(table, old, values[0]).cause is None
-    return signer.sign(table, new, None, values[1]) if is_valid else {**new, "signature": None}
-
-
 def _rename_role_members(connection: Connection, renamed: Mapping[str, str]) -> None:
     before = connection.execute(select(t.role_member)).mappings().all()
     rows = [
-        _sign_if_valid(connection, ROLE_MEMBERS, row, {**row, "principal": renamed.get(row["principal"], row["principal"])})
+        signer_of(connection).carry_over(ROLE_MEMBERS, row, {**row, "principal": renamed.get(row["principal"], row["principal"])})
         for row in before
     ]
     # If two members get the same name, keep the one that is signed.
@@ -144,7 +135,7 @@ def _rename_application_principals(connection: Connection, renamed: Mapping[str,
         administrators, users = named_anew(row.administrators), named_anew(row.users)
         if (administrators, users) != (row.administrators, row.users):
             new = row._asdict() | {"administrators": administrators, "users": users, "version": row.version + 1}
-            signed = _sign_if_valid(connection, APPLICATIONS, row._mapping, new)
+            signed = signer_of(connection).carry_over(APPLICATIONS, row._mapping, new)
             connection.execute(update(t.application).where(t.application.c.name == row.name).values(signed))
 
 
@@ -165,7 +156,7 @@ def _rename_mapping_principals(
     moved_values = [_re_encrypt_for_new_principal(row, renamed, key_id, reseal) for row in values]
     before, after = _envelopes_by_owner(values), _envelopes_by_owner(moved_values)
     signed = [
-        _sign_if_valid(connection, MAPPINGS, old, new, (before[MAPPINGS.row_id(old)], after[MAPPINGS.row_id(new)]))
+        signer_of(connection).carry_over(MAPPINGS, old, new, (before[MAPPINGS.row_id(old)], after[MAPPINGS.row_id(new)]))
         for old, new in zip(mappings, moved, strict=True)
     ]
     connection.execute(insert(m), signed)

@@ -6,9 +6,10 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.common.ports import Call
+from ssod.db.applications import is_well_formed_application
 from ssod.db.pagination import Key
 from ssod.db.signing.rows import InspectedRow
-from ssod.db.signing.tables import SIGNED_TABLES, SSO_SWITCH, Columns, SignedTable
+from ssod.db.signing.tables import APPLICATIONS, SIGNED_TABLES, SSO_SWITCH, Columns, SignedTable
 from ssod.errors import MSGSPEC_DECODE_ERRORS, InvalidValue
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
@@ -37,20 +38,21 @@ class AdoptionService(ServiceBase):
         cursor = _Cursor(0, ()) if after is None else _parse_cursor(after)
         keyring, table = self._node.keyring_for_decryption(), _TABLES[cursor.table]
         page = await self._executor(self._repository.check_page, table, cursor.key or None, ADOPTION_PAGE_ROWS)
-        rows = [_rejected_row_answer(table, each) for each in page.failed]
+        # An application that ssod cannot read must be written again or deleted.
+        rows = [each for each in page.failed if dry_run or table is not APPLICATIONS or is_well_formed_application(each.row)]
         if rows and not dry_run:
             self._node.view.rollback.raise_if_secret_retired(keyring)
             # There may be a million configurations and mappings, so a page of them gets one line.
-            subjects = [f"{len(rows)} from {rows[0].name} to {rows[-1].name}"] if table.values else [each.name for each in rows]
-            for subject in subjects:
+            names = ["/".join(table.row_id(each.row).key) for each in rows]
+            for subject in [f"{len(rows)} from {names[0]} to {names[-1]}"] if table.values else names:
                 permit.audit("adopt row", f"{table.name} {subject}", keyring.current.id.hex())
-            await self._executor(self._repository.adopt, table, page.failed)
+            rows = await self._executor(self._repository.adopt, table, rows)
             if table.values is None:
                 await self._node_sync.sync_and_wait()
                 await self._authorizer.reload()
         following = _Cursor(cursor.table, page.last) if page.last is not None else _Cursor(cursor.table + 1, ())
         text = msgspec.json.encode(following).decode() if following.table < len(_TABLES) else None
-        return AdoptedRows(checked=page.checked, rows=rows, next=text)
+        return AdoptedRows(checked=page.checked, rows=[_rejected_row_answer(table, each) for each in rows], next=text)
 
 
 def _parse_cursor(text: str) -> _Cursor:
@@ -66,7 +68,8 @@ def _parse_cursor(text: str) -> _Cursor:
 
 def _rejected_row_answer(table: SignedTable, failed: InspectedRow) -> RejectedRow:
     row, cause = table.row_id(failed.row), failed.verdict.cause or "unchecked"
-    return RejectedRow(table=row.table, name="/".join(row.key), cause=cause, grants=list(_describe_grants(row.table, failed.row)))
+    grants = [each.encode(errors="replace").decode() for each in _describe_grants(row.table, failed.row)]
+    return RejectedRow(table=row.table, name="/".join(row.key), cause=cause, grants=grants)
 
 
 def _describe_grants(table: str, row: Columns) -> Iterator[str]:

@@ -42,7 +42,7 @@ class RightsMonitor(ServiceBase):
         self._news, self._announced = asyncio.Event(), asyncio.Event()
         self._reported: dict[RowId, Cause] = {}
         self._applied_withdrawals = self._rights.withdrawals
-        self._applied_key_ids: list[str] = []
+        self._applied_key_ids: frozenset[bytes] = frozenset()
         self._changes: set[Change] = set()
         self._cursors: dict[str, Key | None] = {}
         self._check_task: asyncio.Task[None] | None = None
@@ -51,7 +51,7 @@ class RightsMonitor(ServiceBase):
     def subscribe(self) -> None:
         """Call this in the event loop, after the ledger and the keyring are read from the disk."""
         loop = asyncio.get_running_loop()
-        self._applied_withdrawals, self._applied_key_ids = self._rights.withdrawals, self._node.held_key_ids
+        self._applied_withdrawals, self._applied_key_ids = self._rights.withdrawals, self._rights.signing_key_ids()
         self._rights.subscribe(lambda: loop.call_soon_threadsafe(self._news.set))
         self._feed.subscribe(self)
 
@@ -63,19 +63,26 @@ class RightsMonitor(ServiceBase):
     async def apply_news(self) -> None:
         """Report rejected rows, spread own withdrawals, and check cached rights again if their basis has changed."""
         self._report_rejected_rows()
-        withdrawals, key_ids, applied = self._rights.withdrawals, self._node.held_key_ids, self._applied_withdrawals
-        new = [right.split("/") for right, at in withdrawals.items() if applied.get(right) != at] if withdrawals != applied else []
-        has_new_keys = not set(key_ids) <= set(self._applied_key_ids)
+        withdrawals, key_ids, applied = self._rights.withdrawals, self._rights.signing_key_ids(), self._applied_withdrawals
+        new = dict(withdrawals.items() - applied.items()) if withdrawals is not applied else {}
+        has_new_keys = not key_ids <= self._applied_key_ids
         self._applied_withdrawals, self._applied_key_ids = withdrawals, key_ids
         if new:
             await self._ledger_sync.publish_withdrawals()
-        if not self._rights.is_checked:
+        if not self._rights.is_checked or not (new or has_new_keys):
             return
         # Somebody may have put a row back before the withdrawal arrived here.
-        self._feed.invalidate([Change("unit-credential", "", "/".join(each[1:3])) for each in new if each[0] == "unit_credential"])
-        if new or has_new_keys:
-            with suppress(DatabaseUnavailable):  # everything is read again when the database is back
-                await self._authorizer.reload(None if has_new_keys else {each[1] for each in new if each[0] == "application"})
+        parts = [right.split("/") for right in new]
+        self._feed.invalidate(
+            [Change("unit-credential", "", "/".join(each[1:3])) for each in parts if each[0] == "unit_credential"]
+        )
+        try:
+            await self._authorizer.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
+        except Exception as error:
+            # Whoever writes to the database can make this read fail, and must not keep a right in that way.
+            self._authorizer.drop_withdrawn(right for right, each in new.items() if each.is_active)
+            if not isinstance(error, DatabaseUnavailable):
+                raise
         if has_new_keys:
             await self._node_sync.sync()  # this checks the enrolments again
 

@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from sqlalchemy import Connection, delete, select, update
 
-from ssod.core.rights import RowId, Signature, Verdict, row_right
+from ssod.core.crypto.envelope import read_envelope_key_id
+from ssod.core.rights import RowId, Signature
 from ssod.db.applications import without_withdrawn_rights
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
@@ -101,8 +102,10 @@ class RightsRepository(Repository):
             if seen is not None and seen.content:
                 state.remember(row_id, Signature(seen.signed_at + 1, b""), read_at, only_if_seen=True)
 
-    def adopt(self, table: SignedTable, rows: Sequence[InspectedRow]) -> None:
-        """Sign rows as they were read. If somebody has changed one since, it gets no valid signature."""
+    def adopt(self, table: SignedTable, rows: Sequence[InspectedRow]) -> list[InspectedRow]:
+        """Sign rows as they were read, and return them. If somebody has changed one since, it gets no valid signature. Leaves out
+        those that a server has written since.
+        """
         with index_scan_transaction(self._database) as connection:
             read_environment(connection, lock=True)  # servers lock this to write, so none does until this ends
             signer = signer_of(connection)
@@ -116,28 +119,44 @@ class RightsRepository(Repository):
             new = [NewSignature(row, signer.sign(table, row, row, values)["signature"]) for row, values, _ in unchanged]
             store_signatures(connection, table, new)
             announce_changes(connection, *(_change_of(table, each.row) for each in rows))
+            return unchanged
 
-    def repair(self, now: datetime, *, dry_run: bool) -> list[RowId]:
-        """Remove the withdrawn rights from the rows of a restored database. Returns these rows."""
-        repaired = []
+    def repair(self, now: datetime, *, dry_run: bool) -> list[str]:
+        """Remove the withdrawn rights from the rows of a restored database. Returns these rights."""
+        repaired = {}
         with self._database.transaction() as connection:
             read_environment(connection, lock=True)
+            if not dry_run:
+                _renew_remembered_signatures(connection)
             for table in (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.UNIT_GRANTS):
                 for row, _, verdict in list(_inspect_small_table(connection, table)):
-                    row_id = table.row_id(row)
-                    # Leave a deleted application as it is. Getting it back may be the reason for the restore.
-                    if verdict.withdrawn and not (table is tables.APPLICATIONS and row_right(row_id) in verdict.withdrawn):
-                        repaired.append(row_id)
-                        if not dry_run:
-                            _remove_withdrawn_rights(connection, table, row, verdict, now)
+                    if not verdict.withdrawn:
+                        continue
+                    new = {**row, "disabled_at": now} if table is tables.SSO_SWITCH else None
+                    if table is tables.APPLICATIONS and (new := without_withdrawn_rights(row, verdict.withdrawn)) is None:
+                        continue  # getting a deleted application back may be the reason for the restore
+                    repaired[table.row_id(row)] = verdict.withdrawn
+                    if not dry_run:
+                        _replace_or_delete(connection, table, row, new)
         if not dry_run:
             self._database.rights.clear_rejections(repaired)
-        return repaired
+        return sorted(frozenset().union(*repaired.values()))
 
 
-def _remove_withdrawn_rights(connection: Connection, table: SignedTable, row: Columns, verdict: Verdict, now: datetime) -> None:
-    if table in (tables.SSO_SWITCH, tables.APPLICATIONS):
-        new = without_withdrawn_rights(row, verdict.withdrawn) if table is tables.APPLICATIONS else {**row, "disabled_at": now}
+def _renew_remembered_signatures(connection: Connection) -> None:
+    """If the database is from before a prune, this server knows some rows only from its memory. Sign them before it restarts."""
+    signer = signer_of(connection)
+    key_ids = signer.state.signing_key_ids()
+    for table in tables.SMALL_TABLES:
+        known = [row for row, _, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
+        rows = [row for row in known if read_envelope_key_id(row["signature"]) not in key_ids]
+        store_signatures(connection, table, [NewSignature(row, signer.carry_over(table, row, row)["signature"]) for row in rows])
+        if rows:
+            announce_changes(connection, *(_change_of(table, row) for row in rows))
+
+
+def _replace_or_delete(connection: Connection, table: SignedTable, row: Columns, new: Columns | None) -> None:
+    if new is not None:
         connection.execute(update(table.table).filter_by(**key_of(table, row)).values(signer_of(connection).sign(table, new)))
     else:
         connection.execute(delete(table.table).filter_by(**key_of(table, row)))

@@ -267,7 +267,8 @@ class RotationService(ServiceBase):
         return batch
 
     async def _re_encrypt_signature_batch(self, keyring: Keyring, after: ValuePlace | None, limit: int) -> ValuePlace | None:
-        state = self._node.state
+        # A signature under a pruned secret does not count, and must not become valid.
+        state, keyring = self._node.state, keyring.without_secrets(self._node.ledger.pruned_key_ids)
         return (await self._re_encryption(keyring, state.server, state.epoch, after, limit, signatures=True)).last
 
     async def _re_encrypt_signatures(self, keyring: Keyring, after: ValuePlace | None) -> None:

@@ -7,14 +7,16 @@ from sqlalchemy import Select, select, tuple_
 
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.crypto.signature import signature_place
-from ssod.db.changes import announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import ENVIRONMENT_CHANGE, read_environment, require_master_of_epoch
+from ssod.db.environment import read_environment, require_master_of_epoch
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import SIGNED_TABLES, SMALL_TABLES, Columns, SignedTable
 from ssod.errors import Rejected
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, ValuePlace
+
+# The master cannot confirm its mastership during a batch, so it must be short.
+SMALL_TABLE_BATCH_ROWS = 500
 
 
 def _select_old_signatures(table: SignedTable, current: bytes) -> Select[Any]:
@@ -52,12 +54,15 @@ class SignatureRepository(Repository):
 
     def _re_encrypt_small_tables(self, keyring: Keyring, random: RandomBytesSource, master: tuple[str, int]) -> None:
         with self._database.transaction() as connection:
-            # This lock also waits for writers that have signed with the earlier secret.
-            require_master_of_epoch(read_environment(connection, lock=True), *master)
-            for table in SMALL_TABLES:
+            read_environment(connection, lock=True)  # wait for writers that have signed with the earlier secret
+        for table in SMALL_TABLES:
+            with self._database.read_only_connection() as connection:
                 rows = connection.execute(_select_old_signatures(table, keyring.current.id)).mappings().all()
-                store_signatures(connection, table, _re_encrypted(table, rows, keyring, random))
-            announce_changes(connection, ENVIRONMENT_CHANGE)
+            for start in range(0, len(rows), SMALL_TABLE_BATCH_ROWS):
+                signatures = _re_encrypted(table, rows[start : start + SMALL_TABLE_BATCH_ROWS], keyring, random)
+                with index_scan_transaction(self._database) as connection:
+                    require_master_of_epoch(read_environment(connection, lock=True), *master)
+                    store_signatures(connection, table, signatures)
 
 
 def _re_encrypted(table: SignedTable, rows: Sequence[Columns], keyring: Keyring, random: RandomBytesSource) -> list[NewSignature]:

@@ -16,6 +16,7 @@ from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import (
     BackupOfAnotherEnvironment,
     BackupTooOld,
+    DatabaseRolledBack,
     InvalidValue,
     MasterSecretExists,
     NoMasterSecret,
@@ -84,6 +85,11 @@ class SecretService(ServiceBase):
                 raise MasterSecretExists(
                     f"the environment has the master secret {environment.current_key_id.hex()}",
                     next_step="nothing to do; to change it, rotate it",
+                )
+            if self._node.ledger.secrets:  # the first secret signs whatever enrolments the database has
+                raise DatabaseRolledBack(
+                    "the SSO database has no master secret, but this server has seen one in this environment",
+                    next_step=self._node.view.rollback.repair_hint(self._node.keyring),
                 )
             now = self._node.clock.now().utc
             secret = generate_master_secret(self._random, format_timestamp(now))
@@ -215,9 +221,11 @@ class SecretService(ServiceBase):
         )
         keyring, own_keyring = with_database_current_key(keyring, environment), self._node.keyring
         new = keyring.keys.keys() - (own_keyring.keys.keys() if own_keyring is not None else set())
-        merged, changed = with_database_current_key(keyring.with_secrets_of(own_keyring), environment), bool(new)
+        merged = with_database_current_key(keyring.with_secrets_of(own_keyring), environment)
+        # A pruned secret signs nothing, even if the server still has it. The restore cancels the prune.
+        changed = bool(new or self._node.ledger.pruned_key_ids.intersection(keyring.keys))
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        recovered = new & (self._node.view.rollback.needed | self._node.ledger.pruned_key_ids)
+        recovered = (new & self._node.view.rollback.needed) | self._node.ledger.pruned_key_ids.intersection(keyring.keys)
         if missing_secrets := _describe_missing_secrets(
             merged if recovered else keyring, environment, self._node.ledger.pruned_key_ids
         ):

@@ -55,6 +55,10 @@ def seal_envelope(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: b
     return header + nonce + cipher.seal(nonce, plaintext, header + associated)
 
 
+def is_envelope(content: bytes) -> bool:
+    return len(content) >= MIN_ENVELOPE_BYTES and content[0] == ENVELOPE_VERSION
+
+
 def read_envelope_key_id(envelope: bytes) -> bytes:
     """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
     if len(envelope) < MIN_ENVELOPE_BYTES:

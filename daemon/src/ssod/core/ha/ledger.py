@@ -6,6 +6,7 @@ A ledger only grows. So the ledgers of the database and of all servers can be me
 import hashlib
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
+from functools import cached_property
 from typing import Annotated, Final
 
 import msgspec
@@ -13,7 +14,7 @@ import msgspec
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
-from ssod.core.rights import merge_withdrawals
+from ssod.core.rights import Withdrawal, merge_withdrawals
 from ssod.errors import Rejected
 
 LEDGER_KIND_PRUNE: Final = "prune"
@@ -62,7 +63,7 @@ class LedgerRecord(msgspec.Struct, frozen=True, order=True):
     at: str
 
 
-class Ledger(msgspec.Struct, frozen=True):
+class Ledger(msgspec.Struct, frozen=True, dict=True):
     """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch.
 
     The last three fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
@@ -75,7 +76,7 @@ class Ledger(msgspec.Struct, frozen=True):
     secrets: tuple[LedgerSecret, ...] = ()
     revocations: tuple[LedgerRevocation, ...] = ()
     records: tuple[LedgerRecord, ...] = ()
-    withdrawals: dict[str, int] = {}
+    withdrawals: dict[str, Withdrawal] = {}
     repairs: int = 0
     has_checked_rights: bool = False
 
@@ -85,7 +86,7 @@ class Ledger(msgspec.Struct, frozen=True):
         cancelled = {(each.subject, each.at) for each in self.records if each.kind == LEDGER_KIND_CANCEL_PRUNE}
         return [each for each in self.records if each.kind == LEDGER_KIND_PRUNE and (each.subject, each.at) not in cancelled]
 
-    @property
+    @cached_property
     def pruned_key_ids(self) -> frozenset[bytes]:
         return frozenset(bytes.fromhex(each.subject) for each in self.active_prunes)
 
@@ -95,7 +96,7 @@ class Ledger(msgspec.Struct, frozen=True):
         replaced = [each.key_id for each in self.secrets if each.retired_at is not None]
         return frozenset(map(bytes.fromhex, replaced + [each.subject for each in self.records if each.kind == LEDGER_KIND_PRUNE]))
 
-    @property
+    @cached_property
     def digest(self) -> str:
         """Two servers with the same digest have nothing to tell each other."""
         secrets = [(each.key_id, each.retired_at is None, each.backup is None) for each in self.secrets]

@@ -8,7 +8,7 @@ from sqlalchemy import ARRAY, Connection, LargeBinary, Text, bindparam, func, li
 from ssod.core.rights import Verdict
 from ssod.db.pagination import Key, KeyedRow, attach_field_values
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import LARGE_TABLES, SERVERS, Columns, Envelopes, SignedTable
+from ssod.db.signing.tables import SERVERS, SSO_SWITCH, Columns, Envelopes, SignedTable
 
 
 class InspectedRow(NamedTuple):
@@ -62,9 +62,9 @@ def store_signatures(connection: Connection, table: SignedTable, signatures: Seq
     labels = [f"given_{name}" for name in (*names, "old", "new")]
     given: dict[str, Any] = {label: bindparam(label) for label in labels}
     parameters = [dict(zip(labels, row, strict=True)) for row in rows]
-    if connection.dialect.name == "postgresql" and table in LARGE_TABLES:
+    if connection.dialect.name == "postgresql" and table is not SSO_SWITCH:
         # Use one statement, because many short ones would take much longer.
-        types = (Text, Text, LargeBinary, LargeBinary)
+        types = (*[Text] * len(names), LargeBinary, LargeBinary)
         arrays: list[Any] = [
             literal(list(values), ARRAY(kind)) for values, kind in zip(zip(*rows, strict=True), types, strict=True)
         ]
@@ -77,9 +77,10 @@ def store_signatures(connection: Connection, table: SignedTable, signatures: Seq
 
 
 def sign_rows_as_they_are(connection: Connection, table: SignedTable, rows: Sequence[Columns]) -> None:
-    """Use this only for rows that this transaction has written, or that an administrator vouches for."""
+    """Use this only for rows that this transaction has written, and for those from before the first secret."""
     signer = signer_of(connection)
-    store_signatures(connection, table, [NewSignature(row, signer.sign(table, row)["signature"]) for row in rows])
+    if signer.keyring is not None:
+        store_signatures(connection, table, [NewSignature(row, signer.sign(table, row)["signature"]) for row in rows])
 
 
 def delete_signed_rows(connection: Connection, table: SignedTable, *conditions: Any) -> int:

@@ -6,23 +6,23 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
+from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES, is_envelope
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
 from ssod.core.rights import (
-    CAUSE_DESCRIPTIONS,
-    HINT_REJECTED_ROWS,
+    NEVER_WITHDRAWN,
     Cause,
     RowId,
     Signature,
     Verdict,
+    Withdrawal,
     judge_age,
-    merge_withdrawals,
+    rejected_row_error,
     row_right,
 )
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import Columns, Envelopes, SignedTable
-from ssod.errors import Rejected, RowNotTrusted, SsodError, UnknownKeyId
+from ssod.errors import Rejected, SsodError
 
 _SIGNER_INFO_KEY = "ssod signer"
 _TRUSTED = Verdict()
@@ -37,8 +37,9 @@ class RowSigner:
     def __init__(self, state: RightsState) -> None:
         self.state = state
         self._sequence = state.sequence
-        self._withdrawals = state.withdrawals
-        self._new_withdrawals: dict[str, int] = {}
+        self._withdrawals = state.withdrawals_by_environment
+        self._new_withdrawals: dict[str, Withdrawal] = {}
+        self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
         self._only_if_seen = False
         self._own_keyring: Keyring | None = None
@@ -65,25 +66,34 @@ class RowSigner:
         if keyring is None or sealed is None:
             return Verdict("unchecked" if keyring is None else "unsigned")
         seen, content = self.state.seen(row_id), table.hash_content(row)
-        try:
-            signature = open_signature(keyring, row_id, sealed)
-        except Rejected as error:
-            may_be_real = isinstance(error, UnknownKeyId) and self._lacks_secret_of(keyring, [sealed])
-            if not may_be_real or seen is None or seen.content != content or table.values is not None:
+        signature = self._open(keyring, row_id, sealed)
+        if signature is None:
+            may_be_real = self._lacks_secret_of([sealed])
+            is_known = seen is not None and bool(content) and seen.content == content and table.values is None
+            if seen is None or not is_known or not (may_be_real or self._is_pruned(sealed)):
                 return Verdict("unchecked" if may_be_real else "altered")
-            # A server that has missed a rotation goes on using the rights that it has checked before.
+            # After a missed rotation, or with a database from before a prune, go on using the rights that were checked before.
             signature = Signature(seen.signed_at, content)
         if signature.content != content:
             return Verdict("altered")
         # Values may be missing, because removing a field deletes them without signing each row again.
         if not _hash_values(keyring, table, row_id, values) <= signature.values:
-            return Verdict("unchecked" if self._lacks_secret_of(keyring, values.values()) else "altered")
+            return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
         newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
-        return judge_age(signature, table.rights_of(row), self._withdrawals, newest)
+        return judge_age(signature, table.rights_of(row), self._withdrawals.get(keyring.environment, {}), newest)
 
-    def _lacks_secret_of(self, keyring: Keyring, envelopes: Iterable[bytes]) -> bool:
-        key_ids = {each[1:ENVELOPE_HEADER_BYTES] for each in envelopes}
-        return any(map(self.state.host.may_lack_secret, key_ids - keyring.keys.keys()))
+    def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
+        try:
+            return None if self._is_pruned(sealed) else open_signature(keyring, row, sealed)
+        except Rejected:
+            return None
+
+    def _is_pruned(self, sealed: bytes | None) -> bool:
+        return sealed is not None and sealed[1:ENVELOPE_HEADER_BYTES] in self.state.host.pruned_key_ids
+
+    def _lacks_secret_of(self, envelopes: Iterable[bytes]) -> bool:
+        key_ids = {each[1:ENVELOPE_HEADER_BYTES] for each in envelopes if is_envelope(each)}
+        return any(map(self.state.host.may_lack_secret, key_ids - self.state.signing_key_ids()))
 
     def check(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> Verdict:
         """Judge a row before it is used, and report it if it fails. If the server does not check rights, every row counts."""
@@ -91,7 +101,7 @@ class RowSigner:
 
     def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
         row_id = table.row_id(row)
-        if verdict.cause is None or verdict.cause == "unchecked":
+        if verdict.cause is None or (verdict.cause == "unchecked" and not self._is_pruned(row["signature"])):
             self.state.clear_rejections([row_id])
         elif self.is_checked:
             self.state.reject(row_id, verdict.cause)
@@ -100,12 +110,12 @@ class RowSigner:
             self.state.remember(row_id, verdict.signature, self._sequence, only_if_seen=only_if_seen)
         return verdict
 
-    def is_rejected(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> bool:
-        """Like `check`, for a row that a caller wants to replace. Raises NoKeyring if this server cannot check it."""
+    def check_to_replace(self, table: SignedTable, row: Columns, values: Envelopes) -> Cause | None:
+        """Why a row that a caller wants to replace does not count, or None. Raises NoKeyring if this server cannot check it."""
         cause = self.check(table, row, values).cause
         if cause == "unchecked":
             raise self.state.missing_secret_error()
-        return cause is not None
+        return cause
 
     def require(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> None:
         """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
@@ -118,11 +128,7 @@ class RowSigner:
         raise self.refusal(row_id, cause)
 
     def refusal(self, row: RowId, cause: Cause) -> SsodError:
-        if cause == "unchecked":
-            return self.state.missing_secret_error()
-        return RowNotTrusted(
-            f"{row} is refused: {CAUSE_DESCRIPTIONS[cause]}", next_step=f"write it again, or delete it; {HINT_REJECTED_ROWS}"
-        )
+        return self.state.missing_secret_error() if cause == "unchecked" else rejected_row_error(row, cause)
 
     def require_keyring(self) -> None:
         """Raises NoKeyring if the server checks rights, but cannot check or sign a row."""
@@ -135,13 +141,25 @@ class RowSigner:
         replaced_at = self._replace(table, old, rights) if old is not None else 0
         if keyring is None:
             return {**row, "signature": None}
-        seen = self.state.seen(row_id)
-        withdrawn_at = [each.get(right, 0) for each in (self.state.withdrawals, self._new_withdrawals) for right in rights]
-        # The clocks of the servers may differ, but a signature must be newer than those that it replaces.
-        signed_at = max(self._now(), 1 + max(replaced_at, seen.signed_at if seen else 0, *withdrawn_at))
+        # A signature must be newer than all that it replaces, even if a clock has gone back.
+        signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))
+        renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
+        self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
         signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values))
         self._written[row_id] = signature
         return {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
+
+    def carry_over(
+        self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
+    ) -> dict[str, Any]:
+        """Return `new`, signed only if `old` is. It keeps the time of signing, so that withdrawals still apply. `values` are those
+        of both rows.
+        """
+        keyring, row_id, valid = self.keyring, table.row_id(new), self.inspect(table, old, values[0]).signature
+        if keyring is None or valid is None:
+            return {**new, "signature": None}
+        signature = Signature(valid.signed_at, table.hash_content(new), _hash_values(keyring, table, row_id, values[1]))
+        return {**new, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
 
     def delete(self, table: SignedTable, old: Columns) -> None:
         """Call this for each row that the transaction deletes, so that nobody can put it back."""
@@ -150,20 +168,30 @@ class RowSigner:
     def _replace(self, table: SignedTable, old: Columns, kept: frozenset[str] | None) -> int:
         """Withdraw the rights of `old` that are not `kept`. None means that the row is deleted. Returns its time of signing."""
         verdict, row_id = self.inspect(table, old), table.row_id(old)
-        if verdict.signature is not None and verdict.cause != "outdated":
+        if verdict.signature is not None and verdict.signature.signed_at >= self._newest_known(row_id, ()):
             signed_at, rights = verdict.signature.signed_at, table.rights_of(old)
             lost = rights & {row_right(row_id)} if kept is None else rights - kept
         else:
             # Somebody may hide the real row now, to put it back later. So withdraw all earlier versions.
-            seen = self.state.seen(row_id)
-            signed_at = max(self._now(), seen.signed_at if seen else 0)
-            has_been_signed = self.is_checked or old["signature"] is not None
+            signed_at, has_been_signed = self._now(), self.is_checked or old["signature"] is not None
             lost = frozenset({row_right(row_id)} if table.rights is not None and has_been_signed else ())
-        self._new_withdrawals = merge_withdrawals(self._new_withdrawals, dict.fromkeys(lost, signed_at))
+        signed_at = max(signed_at, self._newest_known(row_id, lost))
+        self._new_withdrawals |= dict.fromkeys(lost, Withdrawal(signed_at, True))
         return signed_at
 
+    def _withdrawal(self, right: str) -> Withdrawal:
+        return self._new_withdrawals.get(right) or self.state.withdrawals.get(right, NEVER_WITHDRAWN)
+
+    def _newest_known(self, row: RowId, rights: Iterable[str]) -> int:
+        seen = self.state.seen(row)
+        return max([seen.signed_at if seen is not None else 0, *(self._withdrawal(right).at for right in rights)])
+
+    def use_database_clock(self, seconds: float) -> None:
+        """The clocks of the servers may differ. A false time gains nothing, because a withdrawal has the time of the row itself."""
+        self._database_time = seconds
+
     def _now(self) -> int:
-        return int(self.state.host.utc_now().timestamp() * 1_000_000)
+        return int((self._database_time or self.state.host.utc_now().timestamp()) * 1_000_000)
 
     def commit(self) -> None:
         """Call this after the transaction has succeeded."""
@@ -172,7 +200,12 @@ class RowSigner:
                 self.state.remember(row, signature, self.state.sequence, only_if_seen=self._only_if_seen)
             self.state.clear_rejections(self._written)
         if self._new_withdrawals:
-            self.state.withdraw(self._new_withdrawals)
+            self.state.withdraw(self.state.host.environment_id, self._new_withdrawals)
+
+    def commit_withdrawals(self) -> None:
+        """Call this if nobody knows whether the transaction has succeeded. A second attempt would find nothing to withdraw."""
+        if active := {right: each for right, each in self._new_withdrawals.items() if each.is_active}:
+            self.state.withdraw(self.state.host.environment_id, active)
 
 
 def signer_of(connection: Connection) -> RowSigner:
@@ -181,12 +214,14 @@ def signer_of(connection: Connection) -> RowSigner:
 
 
 def _hash_values(keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes) -> frozenset[bytes]:
-    """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext."""
+    """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext, under a name that
+    no field has. Otherwise, somebody could store a guess as the ciphertext, and see whether the row is rejected.
+    """
     hashes = set()
     for field, envelope in values.items():
         assert table.values is not None  # noqa: S101  for the type checker: only such a table has values
         try:
             hashes.add(hash_value(field, keyring.decrypt(table.values.place(row.key[0], row.key[1], field), envelope)))
         except Rejected:
-            hashes.add(hash_value(field, envelope))
+            hashes.add(hash_value(f"\0{field}", envelope))
     return frozenset(hashes)

@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.rollback import HINT_FIND_MISSING_SECRET
-from ssod.core.rights import Cause, RowId, Signature, Withdrawals, describe_rejected_rows, merge_withdrawals
+from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
 from ssod.errors import NoKeyring, Unavailable
 
 # A server remembers the signatures of this many rows in each table: the ones that it has used last.
@@ -26,10 +26,17 @@ class SigningHost(Protocol):
     @property
     def keyring(self) -> Keyring | None: ...
 
+    @property
+    def environment_id(self) -> str:
+        """The environment of the keyring, if there is one."""
+
+    @property
+    def pruned_key_ids(self) -> frozenset[bytes]: ...
+
     def utc_now(self) -> datetime: ...
 
     def may_lack_secret(self, key_id: bytes) -> bool:
-        """Whether a secret that is not in the keyring can be a real one."""
+        """Whether an honest row can have a signature under this secret, which is pruned or not in the keyring."""
 
     def no_keyring_error(self) -> Unavailable: ...
 
@@ -38,6 +45,11 @@ class StandaloneHost(NamedTuple):
     """A program that uses the database without being a server."""
 
     keyring: Keyring | None = None
+    pruned_key_ids: frozenset[bytes] = frozenset()
+
+    @property
+    def environment_id(self) -> str:
+        return self.keyring.environment if self.keyring is not None else ""
 
     def utc_now(self) -> datetime:
         return datetime.now(UTC)
@@ -61,7 +73,8 @@ class RightsState:
     def __init__(self, host: SigningHost) -> None:
         self.host = host
         self.is_checked = False
-        self.withdrawals: dict[str, int] = {}  # replaced, never changed
+        # The dictionaries are replaced, never changed. A host may have belonged to several environments.
+        self.withdrawals_by_environment: dict[str, dict[str, Withdrawal]] = {}
         self.sequence = 0
         self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
         self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
@@ -70,10 +83,15 @@ class RightsState:
         self._on_news: Callable[[], object] = lambda: None
 
     def subscribe(self, on_news: Callable[[], object]) -> None:
-        """Call `on_news`, in any thread, after a new withdrawal, a newly rejected row, or a change of the keyring."""
+        """Call `on_news`, in any thread, after a new withdrawal, a newly rejected row, or a change of the secrets."""
         self._on_news = on_news
 
-    def note_keyring_change(self) -> None:
+    def signing_key_ids(self) -> frozenset[bytes]:
+        """The secrets whose signatures count. A pruned one may be in the keyring, because the database lists it again."""
+        keyring = self.host.keyring
+        return frozenset(keyring.keys if keyring is not None else ()) - self.host.pruned_key_ids
+
+    def note_secrets_changed(self) -> None:
         self._on_news()
 
     def set_checked(self, is_checked: bool) -> None:
@@ -86,12 +104,20 @@ class RightsState:
         """The error for a row that this server cannot check."""
         if self.host.keyring is None:
             return self.host.no_keyring_error()
-        return NoKeyring("this server lacks the master secret that has signed these rights", next_step=HINT_FIND_MISSING_SECRET)
+        return NoKeyring(
+            "this server lacks the master secret that has signed these rights, or it is pruned", next_step=HINT_FIND_MISSING_SECRET
+        )
 
-    def withdraw(self, withdrawals: Withdrawals) -> None:
+    @property
+    def withdrawals(self) -> dict[str, Withdrawal]:
+        return self.withdrawals_by_environment.get(self.host.environment_id, {})
+
+    def withdraw(self, environment: str, withdrawals: Withdrawals) -> None:
         with self._lock:
-            before, self.withdrawals = self.withdrawals, merge_withdrawals(self.withdrawals, withdrawals)
-        if self.withdrawals is not before:
+            before = self.withdrawals_by_environment.get(environment, {})
+            merged = merge_withdrawals(before, withdrawals)
+            self.withdrawals_by_environment = self.withdrawals_by_environment | {environment: merged}
+        if merged is not before:
             self._on_news()
 
     def seen(self, row: RowId) -> SeenRow | None:

@@ -60,14 +60,23 @@ class SignedTable(NamedTuple):
     def rights_of(self, row: Columns) -> frozenset[str]:
         return frozenset(self.rights(row_right(self.row_id(row)), row)) if self.rights is not None else frozenset()
 
+    def renewable_rights(self, row: Columns) -> frozenset[str]:
+        """The rights whose withdrawal ends if this row grants them again. An application, a grant or a server with the same name
+        may be a different one, so its earlier rows stay void.
+        """
+        is_only_a_right = self.table in (t.role_member, t.environment)
+        return self.rights_of(row) - (frozenset() if is_only_a_right else {row_right(self.row_id(row))})
+
     def hash_content(self, row: Columns) -> bytes:
         content = [format_ledger_time(as_utc(row[name])) if isinstance(row[name], datetime) else row[name] for name in self.columns]
-        return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
+        try:
+            return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
+        except UnicodeEncodeError:  # JSON can have half a character, and no server writes that
+            return b""
 
 
-def part_right(own_right: str, kind: str, name: str) -> str:
-    """The right of one principal, flag or field of an application."""
-    return f"{own_right}/{kind}/{name}"
+def detail_right(own_right: str, column: str, item: str) -> str:
+    return f"{own_right}/{column}/{item}"
 
 
 def _own_right(own_right: str, _row: Columns) -> Iterator[str]:
@@ -80,13 +89,13 @@ def _sso_rights(own_right: str, row: Columns) -> Iterator[str]:
 
 
 def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
-    yield from (own_right, f"{own_right}/type/{row['type']}")
+    yield from (own_right, detail_right(own_right, "type", row["type"]))
     if row["enabled"]:
         yield f"{own_right}/enabled"
     flags = msgspec.structs.asdict(Flags()) | row["flags"]
-    yield from (part_right(own_right, "flags", flag) for flag, value in PERMISSIVE_FLAGS.items() if flags[flag] == value)
-    yield from (part_right(own_right, "unmasked", field["name"]) for field in row["fields"] if not field.get("masked"))
-    yield from (part_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
+    yield from (detail_right(own_right, "flags", flag) for flag, value in PERMISSIVE_FLAGS.items() if flags[flag] == value)
+    yield from (detail_right(own_right, "unmasked", field["name"]) for field in row["fields"] if not field.get("masked"))
+    yield from (detail_right(own_right, column, principal) for column in PRINCIPAL_COLUMNS for principal in row[column])
 
 
 def _unit_grant_rights(own_right: str, row: Columns) -> Iterator[str]:

@@ -82,7 +82,7 @@ class KeyringFetcher:
             async with asyncio.timeout(timeout):
                 fetched = await self._peers.fetch_keyring(master, etag, wait)
             await self._sync_ledger_if_different(master, fetched)
-            problem = self._keyring_problem(fetched.keyring)
+            problem = self._keyring_problem(master.name, fetched.keyring)
         except TimeoutError:
             problem = f"no answer from {master.name} ({master.address})"
         except CertificateRenewed:
@@ -140,12 +140,14 @@ class KeyringFetcher:
             with suppress(PeerFailed, CertificateRenewed):  # an earlier version cannot take it
                 await self._ledger_sync.pull(master)
 
-    def _keyring_problem(self, keyring: Keyring | None) -> str | None:
+    def _keyring_problem(self, master: str, keyring: Keyring | None) -> str | None:
         """Why this server does not use the master's keyring. None if the keyring fits what it last read from the database."""
         environment = self._node.view.last_known
         if keyring is None or environment is None:
             return None
         if keyring.environment != environment.id:
             return "its keyring belongs to another environment"
+        if not self._node.view.believes(master, keyring):
+            return "its enrolment is signed with an unknown secret, and its keyring has none of this server's secrets"
         failed = keyring.failed_canaries(environment.canaries, self._node.ledger.pruned_key_ids)
         return f"its keyring is refused: {'; '.join(failed)}" if failed else None

@@ -75,7 +75,7 @@ class LedgerSync:
 
     async def publish_withdrawals(self) -> None:
         """Add the rights that this server has taken away to its ledger."""
-        await self.publish(Ledger(self._node.ledger.environment, withdrawals=self._node.rights.withdrawals))
+        await self.publish(Ledger(self._node.environment_id, withdrawals=self._node.rights.withdrawals))
 
     async def publish(self, ledger: Ledger) -> None:
         """Add something that the database does not carry to the others. The master passes it on, and the standbys keep it."""
@@ -92,6 +92,8 @@ class LedgerSync:
         wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.losses)
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
         ledger, keyring = await self._peers.fetch_ledger(server, request, LEDGER_PULL_TIMEOUT)
+        if not node.view.believes(server.name, keyring):
+            return False
         is_new = self._store.merge(ledger)
         if keyring is not None and keyring.environment == node.ledger.environment:
             is_new = await self._keyring_store.add_secrets(keyring) or is_new
