@@ -65,7 +65,9 @@ class Rig:
         exit_code = -1
         # An earlier test may have loaded Ansible's controller. The controller would intercept a module's warnings and print each only once.
         as_managed_host = patch("ansible.module_utils._internal.is_controller", False)
-        with as_managed_host, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
+        # A real module has a process of its own, without the warnings of earlier ones.
+        without_warnings = patch.dict("ansible.module_utils.common.warnings._global_warnings", clear=True)
+        with as_managed_host, without_warnings, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
             try:
                 module.main()
             except SystemExit as exit_:
