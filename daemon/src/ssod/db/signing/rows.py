@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from sqlalchemy import ARRAY, Connection, LargeBinary, Text, bindparam, func, literal, select, update
+from sqlalchemy import Connection, bindparam, select, update
 
 from ssod.core.rights import Verdict
 from ssod.db.pagination import Key, KeyedRow, attach_field_values
@@ -57,23 +57,31 @@ def store_signatures(connection: Connection, table: SignedTable, signatures: Seq
     """Replace signatures. If a row has another signature by now, it keeps that one."""
     if not signatures:
         return
-    columns, names = table.table.c, table.key_columns
-    rows = [(*(row[name] for name in names), row["signature"], signature) for row, signature in signatures]
-    labels = [f"given_{name}" for name in (*names, "old", "new")]
-    given: dict[str, Any] = {label: bindparam(label) for label in labels}
-    parameters = [dict(zip(labels, row, strict=True)) for row in rows]
+    names = [*table.key_columns, "signature"]
+    rows = [(*(row[name] for name in names), signature) for row, signature in signatures]
     if connection.dialect.name == "postgresql" and table is not SSO_SWITCH:
-        # Use one statement, because many short ones would take much longer.
-        types = (*[Text] * len(names), LargeBinary, LargeBinary)
-        arrays: list[Any] = [
-            literal(list(values), ARRAY(kind)) for values, kind in zip(zip(*rows, strict=True), types, strict=True)
-        ]
-        given, parameters = dict(func.unnest(*arrays).table_valued(*labels).render_derived().c.items()), []
-    # Setting the address makes a trigger change the roster, so that all servers read the list again.
-    changes = {"signature": given["given_new"]} | ({"address": columns.address} if table is SERVERS else {})
-    same_key = [columns[name] == given[f"given_{name}"] for name in names]
-    statement = update(table.table).where(*same_key, columns.signature.is_not_distinct_from(given["given_old"])).values(changes)
-    connection.execute(statement, parameters or None)
+        connection.exec_driver_sql(_bulk_update_sql(table), tuple(map(list, zip(*rows, strict=True))))
+        return
+    columns, labels = table.table.c, [f"given_{name}" for name in (*names, "new")]
+    same_key = [columns[name] == bindparam(f"given_{name}") for name in table.key_columns]
+    statement = update(table.table).where(*same_key, columns.signature.is_not_distinct_from(bindparam("given_signature")))
+    changes = {"signature": bindparam("given_new")} | {name: columns[name] for name in _touched_columns(table)}
+    connection.execute(statement.values(changes), [dict(zip(labels, row, strict=True)) for row in rows])
+
+
+def _touched_columns(table: SignedTable) -> list[str]:
+    """Setting the address of a server makes a trigger change the roster, so that all servers read the list again."""
+    return ["address"] if table is SERVERS else []
+
+
+def _bulk_update_sql(table: SignedTable) -> str:
+    # One statement with arrays in binary form (%b) takes a fraction of the time of many short ones.
+    keys = table.key_columns
+    return (
+        f"UPDATE {table.name} AS r SET signature = n.new{''.join(f', {name} = r.{name}' for name in _touched_columns(table))} "  # noqa: S608  our own tables
+        f"FROM unnest({'%b::text[], ' * len(keys)}%b::bytea[], %b::bytea[]) AS n({', '.join(keys)}, old, new) "
+        f"WHERE {''.join(f'r.{key} = n.{key} AND ' for key in keys)}r.signature IS NOT DISTINCT FROM n.old"
+    )
 
 
 def sign_rows_as_they_are(connection: Connection, table: SignedTable, rows: Sequence[Columns]) -> None:
