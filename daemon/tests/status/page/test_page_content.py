@@ -26,6 +26,7 @@ def test_page_shows_a_healthy_environment(healthy: Fleet, open_page: OpenPage) -
     and the latest actions.
     """
     m1, s1 = healthy["m1"], healthy["s1"]
+    s1.enrol()  # so that its own audit log has an action
     view = open_page(at(s1))
     view.expect_title_prefix("\u2714 attached \u00b7 s1")
     assert str(view.page.get_attribute("#icon", "href")).startswith("data:image/svg+xml,")
@@ -228,7 +229,7 @@ def test_the_command_can_be_copied(healthy: Fleet, open_page: OpenPage) -> None:
     """The button then says so. The test adds the command with a script, because no master is dead."""
     view = open_page(at(healthy["m2"]), permissions=["clipboard-read", "clipboard-write"])
     view.expect_title_prefix("\u2714 attached")
-    view.page.evaluate("document.getElementById('commands').append(commandLine('run this')); $('commands').hidden = false")
+    view.page.evaluate("document.body.append(commandLine('run this'))")  # each refresh hides the place of the real commands
     view.page.get_by_role("button", name="Copy").click()
     view.expect_text("button", "Copied")
     assert view.page.evaluate("navigator.clipboard.readText()") == "run this"
