@@ -65,8 +65,10 @@ def store_signatures(connection: Connection, table: SignedTable, signatures: Seq
     columns, labels = table.table.c, [f"given_{name}" for name in (*names, "new")]
     same_key = [columns[name] == bindparam(f"given_{name}") for name in table.key_columns]
     statement = update(table.table).where(*same_key, columns.signature.is_not_distinct_from(bindparam("given_signature")))
-    changes = {"signature": bindparam("given_new")} | {name: columns[name] for name in _touched_columns(table)}
-    connection.execute(statement.values(changes), [dict(zip(labels, row, strict=True)) for row in rows])
+    touched = {name: columns[name] for name in _touched_columns(table)}
+    connection.execute(
+        statement.values(signature=bindparam("given_new"), **touched), [dict(zip(labels, row, strict=True)) for row in rows]
+    )
 
 
 def _touched_columns(table: SignedTable) -> list[str]:
