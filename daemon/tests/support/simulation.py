@@ -289,11 +289,11 @@ class Host(Services):
         self.authorizer = Authorizer(
             self.access_repository, self.executor, RoleGrants(frozenset({"group:admins"})), self.audit, self._update_revocation
         )
+        self.on_record_certificate: Callable[[], None] = lambda: None
+        peers = PeerLink(world.network, name)
         self.ha = HaServices(
             self.node,
-            HaDependencies(
-                self.database, self.executor, PeerLink(world.network, name), self.audit, lambda: None, self.warnings.append
-            ),
+            HaDependencies(self.database, self.executor, peers, self.audit, self._record_certificate, self.warnings.append),
             KeyringStore(self.node, self.sealed if standby else None, self.executor, self.warnings.append, self.cache),
             LedgerStore(
                 self.node,
@@ -324,6 +324,9 @@ class Host(Services):
         re_encryptor = partial(self.executor, BatchReEncryptor(self.database, random))
         super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
+
+    def _record_certificate(self) -> None:
+        self.on_record_certificate()
 
     def _update_revocation(self) -> None:
         self.node.certificate.set_revoked(START_TIME if self.node.state.server in self.authorizer.revoked_keys else None)

@@ -113,6 +113,9 @@ class KeyringFetcher:
         """Use the master's keyring, and keep the secrets that it lacks. The database decides which secret is current. If the
         master's keyring and this server's last read of the database disagree about that, read the database again first.
         """
+        if self._node.keyring is None:
+            # Another server may just have enrolled this one. The report records the certificate, so that a removal revokes it.
+            await self._heartbeat.force_report()
         environment = self._node.view.environment
         if environment is not None and environment.current_key_id not in {None, keyring.current.id}:
             environment = await self._node_sync.sync()
