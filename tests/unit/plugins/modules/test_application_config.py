@@ -107,13 +107,13 @@ def test_error_about_a_list_is_readable(rig: Rig) -> None:
 @pytest.mark.usefixtures("payroll")
 def test_invocation_hides_property_values(rig: Rig) -> None:
     """This does not depend on the values. Short and common ones are hidden too."""
-    result = rig.run("application_config", **GATEWAY, properties={"host": "h7", "password": "x9y8z7"})
+    result = rig.run("application_config", **GATEWAY, properties={"host": "H7", "password": "x9y8z7"})
     assert result["invocation"]["module_args"]["properties"] == {
         "host": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
         "password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
     }
     assert "x9y8z7" not in rig.output
-    assert "h7" not in rig.output
+    assert "H7" not in rig.output  # upper case, because the random part of the socket's path has none
     assert result["config"]["version"] == 1
 
 
