@@ -28,6 +28,11 @@ AUDIT_ACTION_LOG_CUT = "audit log was cut"
 _LAST_MISSING_LINE_PATTERN = re.compile(r" knows of line ([0-9]+)\Z")
 # The act of the line that ssod writes when it has removed an incomplete line, for example after a power cut.
 AUDIT_ACTION_LOG_TORN = "audit log was torn"
+# The subjects of these acts have other words around the name of the entry.
+_ENTRY_NAME_PATTERN_BY_ACT = {
+    "new version": re.compile(r"(.+) version [0-9]+(?::.*)?"),
+    "import store": re.compile(r"(?:application|configuration|mapping) (.+)"),
+}
 
 _CHAIN_FIELD_PATTERN = re.compile(rb',"chain":"([0-9a-f]{64})"}')
 _CHAIN_FIELD_BYTES = len(b',"chain":""}') + 64
@@ -110,6 +115,13 @@ def parse_audit_line(raw: bytes) -> ChainedAuditLine | None:
     except MSGSPEC_DECODE_ERRORS:
         return None
     return ChainedAuditLine(line, hashed_bytes, tail[1].decode())
+
+
+def audited_entry_name(line: AuditLine) -> str:
+    """The subject without the words around the name of an entry: `billing/db` for `billing/db version 5: host`."""
+    pattern = _ENTRY_NAME_PATTERN_BY_ACT.get(line.act)
+    match = pattern.fullmatch(line.subject) if pattern else None
+    return match[1] if match else line.subject
 
 
 class AuditChainVerifier:

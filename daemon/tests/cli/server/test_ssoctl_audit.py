@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import gzip
 import json
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import msgspec
 import pytest
@@ -181,6 +185,66 @@ def test_show_filters_lines_by_act_caller_subject_and_time(ssoctl: Ssoctl, log: 
     assert [line.split()[-1] for line in ssoctl("audit", "show", *asked).out.splitlines()] == [f"t-{n}" for n in numbers]
     as_json = ssoctl("audit", "show", "--json", *asked).out.splitlines()
     assert [json.loads(line)["sequence"] for line in as_json] == list(numbers)
+
+
+@pytest.mark.parametrize(
+    ("subject", "numbers"),
+    [("billing/db", [1, 2, 3]), ("*/db", [1, 2, 3]), ("billing", [5]), ("erp/group:Sales version 2", [6]), ("*version 5:*", [2])],
+)
+def test_show_finds_all_lines_of_an_entry_by_its_name(ssoctl: Ssoctl, tmp_path: Path, subject: str, numbers: list[int]) -> None:
+    recorded = [
+        ("change configuration", "billing/db"),
+        ("new version", "billing/db version 5: host, password"),
+        ("import store", "configuration billing/db"),
+        ("new version", "billing/db2 version 1: host"),
+        ("new version", "billing version 2"),
+        ("new version", "erp/group:Sales version 2 version 3: password"),
+    ]
+    lines = [AuditLine(number, START, "t", "user:a", *each, "", "allowed") for number, each in enumerate(recorded, 1)]
+    (tmp_path / "log").write_bytes(b"".join(encode_audit_line(line, EMPTY_AUDIT_LOG_HEAD.chain)[0] for line in lines))
+    out = ssoctl("audit", "show", tmp_path / "log", "--subject", subject, "--json").out
+    assert [json.loads(line)["sequence"] for line in out.splitlines()] == numbers
+
+
+@pytest.mark.parametrize("options", [[], ["--json"]])
+def test_show_says_on_standard_error_that_it_reads_only_this_hosts_log(ssoctl: Ssoctl, log: Log, options: list[str]) -> None:
+    """Files that the user names may come from any host."""
+    local, named = (
+        ssoctl("audit", "show", *options, "--config", log.config),
+        ssoctl("audit", "show", *options, log.file, *log.older),
+    )
+    assert "only this host's log; `ssoctl changes` shows" in local.err
+    assert (local.code, local.out, named.err) == (0, named.out, "")
+
+
+@contextmanager
+def without_root() -> Iterator[None]:
+    """root may read every file, so change to another user for a moment."""
+    user = os.geteuid()
+    os.seteuid(user or 65534)
+    try:
+        yield
+    finally:
+        os.seteuid(user)
+
+
+@pytest.mark.parametrize("command", ["show", "verify"])
+@pytest.mark.parametrize(("forbidden", "mode"), [("ssod.toml", 0), ("log", 0), ("log", 0o111), ("log/audit.log.1", 0)])
+def test_user_without_root_is_told_why_the_log_cannot_be_read(ssoctl: Ssoctl, command: str, forbidden: str, mode: int) -> None:
+    with TemporaryDirectory() as name:  # other users cannot enter pytest's folders
+        root = Path(name)
+        (root / "log").mkdir()
+        config = Log(root / "log").config.rename(root / "ssod.toml")
+        # This also loads the command's modules, which the other user may not be able to read.
+        assert ssoctl("audit", command, "--config", config).code == 0
+        for path in (root, *root.rglob("*")):
+            path.chmod(0o755)
+        (root / forbidden).chmod(mode)
+        with without_root():
+            result = ssoctl("audit", command, "--config", config)
+    assert (result.code, result.out) == (3, "")
+    assert f"your user may not read {root / forbidden}. " in result.err
+    assert "an SSO role is not enough\n  next: run it with sudo" in result.err
 
 
 def test_show_prints_each_entry_on_one_line(ssoctl: Ssoctl, log: Log) -> None:

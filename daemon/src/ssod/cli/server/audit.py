@@ -1,10 +1,14 @@
 """`ssoctl audit`: checks whether an audit log was changed, and shows its content. It reads the files directly."""
 
+from __future__ import annotations
+
+import os
+import sys
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from fnmatch import fnmatchcase
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import msgspec
 import typer
@@ -17,9 +21,12 @@ from ssod.cli.common.options import path_argument, path_option
 from ssod.cli.common.output import echo, escape_for_terminal, print_json, warn
 from ssod.cli.common.session import get_session
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
-from ssod.core.audit import AuditChainVerifier, AuditLine, AuditLogHead, parse_audit_line
+from ssod.core.audit import AuditChainVerifier, AuditLine, AuditLogHead, audited_entry_name, parse_audit_line
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.status import AuditHead, Status
+
+if TYPE_CHECKING:
+    from ssod.config import Config
 
 app = typer.Typer(no_args_is_help=True, help="Show the audit log, and check it for tampering.")
 
@@ -55,11 +62,13 @@ def verify(
     # would seem to be missing.
     if files:
         anchors |= _audit_anchors_from_database(client, server) if server else {}
+        ordered = _sort_named_log_files(files)
     else:
-        anchors |= _collect_local_audit_anchors(client, config)
+        settings = _load_config_of_readable_log(config)
+        anchors |= _collect_local_audit_anchors(client, settings)
+        ordered = _find_local_log_files(settings)
     checker, finding_count = AuditChainVerifier(anchors), 0
     findings: list[str] = []
-    ordered = _find_audit_log_files(files, config)
     for location, raw in _read_audit_lines(ordered):
         if not raw.endswith(b"\n") and location.startswith(f"{ordered[-1]}:"):
             warn(f"{location}: the beginning of a line, left by a crash; ssod removes it when it starts")
@@ -106,21 +115,29 @@ def show(  # noqa: PLR0913  the parameters are the flags
     as_json: Annotated[bool, typer.Option("--json", help="Print the lines unchanged, as JSON.")] = False,
     config: ConfigFile = DEFAULT_CONFIG_PATH,
 ) -> None:
-    """Show who did what, oldest first."""
+    """Show who did what on this host, oldest first.
+
+    Each server has its own log. `ssoctl changes` shows the changes in the whole environment.
+    """
     earliest = _parse_since_option(since, datetime.now(UTC)).timestamp() * 1e9 if since else 0
-    for location, raw in _read_audit_lines(_find_audit_log_files(files, config)):
+    ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
+    for location, raw in _read_audit_lines(ordered):
         entry = parse_audit_line(raw.removesuffix(b"\n"))
         if entry is None:
             warn(f"{location}: this line was not written by ssod")
             continue
         line = entry.line
-        filters = ((line.caller, caller), (line.act, act), (line.subject, subject))
-        if line.time < earliest or not all(fnmatchcase(text, pattern) for text, pattern in filters):
+        if line.time < earliest or not fnmatchcase(line.caller, caller) or not fnmatchcase(line.act, act):
+            continue
+        if not fnmatchcase(line.subject, subject) and not fnmatchcase(audited_entry_name(line), subject):
             continue
         if as_json:
             print_json(raw.rstrip(b"\n"))
         else:
             print(escape_for_terminal(_format_audit_line(line)))  # not `echo`, which would continue after `| head` has ended
+    if not files:
+        sys.stdout.flush()  # the note comes last, where a reader of a long log sees it
+        print("ssoctl: this is only this host's log; `ssoctl changes` shows the changes in the whole environment", file=sys.stderr)
 
 
 def _format_audit_line(line: AuditLine) -> str:
@@ -130,14 +147,39 @@ def _format_audit_line(line: AuditLine) -> str:
     return "  ".join((f"{timestamp:%Y-%m-%dT%H:%M:%S}.{timestamp.microsecond // 1000:03}Z", *cells)).replace("\n", "\\n")
 
 
-def _find_audit_log_files(files: Sequence[Path] | None, config: Path) -> list[Path]:
+def _load_config_of_readable_log(config: Path) -> Config:
+    """Raises NotAllowed if this user may not read the configuration file, or the directory of the log that it names."""
+    _require_read_permission(config)
+    settings = load_config(config)
+    _require_read_permission(Path(settings.audit.file).parent)
+    return settings
+
+
+def _require_read_permission(path: Path) -> None:
+    """Without this check, a forbidden configuration file would look invalid, and a forbidden directory would look empty."""
     try:
-        paths = sort_log_files_by_sequence(list(files)) if files else find_audit_log_files(Path(load_config(config).audit.file))
+        os.close(os.open(path, os.O_RDONLY | os.O_NONBLOCK))
+    except PermissionError as error:
+        raise _unreadable_audit_log_error(error) from None
+    except OSError:
+        return  # the code that reads the file reports every other error
+
+
+def _find_local_log_files(settings: Config) -> list[Path]:
+    try:
+        paths = find_audit_log_files(Path(settings.audit.file))
     except LOG_READ_ERRORS as error:
         raise _unreadable_audit_log_error(error) from None
     if not paths:
-        raise UsageError(f"there is no audit log at {load_config(config).audit.file}", next_step="name its files, or --config")
+        raise UsageError(f"there is no audit log at {settings.audit.file}", next_step="name its files, or --config")
     return paths
+
+
+def _sort_named_log_files(files: Sequence[Path]) -> list[Path]:
+    try:
+        return sort_log_files_by_sequence(list(files))
+    except LOG_READ_ERRORS as error:
+        raise _unreadable_audit_log_error(error) from None
 
 
 def _read_audit_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
@@ -152,7 +194,10 @@ def _read_audit_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
 def _unreadable_audit_log_error(error: Exception, path: Path | None = None) -> CliError:
     location = path or getattr(error, "filename", None) or "the audit log"
     if isinstance(error, PermissionError):
-        return NotAllowed(f"your user may not read {location}", next_step="run this as root, or as the user of ssod")
+        return NotAllowed(
+            f"your user may not read {location}. This command reads the audit log from the disk, so an SSO role is not enough",
+            next_step="run it with sudo, or as the user of ssod. `ssoctl changes` needs no root, and shows who changed what",
+        )
     return UsageError(f"cannot read {location}: {getattr(error, 'strerror', None) or error}")
 
 
@@ -164,10 +209,9 @@ def _parse_audit_anchor(text: str) -> AuditLogHead:
         raise UsageError(f"{text!r} is not a valid anchor", next_step="write NUMBER:CHAIN, where CHAIN has 64 digits") from None
 
 
-def _collect_local_audit_anchors(client: SsodClient, config: Path) -> dict[str, AuditLogHead]:
+def _collect_local_audit_anchors(client: SsodClient, settings: Config) -> dict[str, AuditLogHead]:
     """The end of this host's log according to ssod, the database, and the anchor file."""
     anchors = {}
-    settings = load_config(config)
     try:
         head = client.get(api_path("audit", "head"), AuditHead).document
         anchors["ssod"] = AuditLogHead(head.sequence, head.head)
