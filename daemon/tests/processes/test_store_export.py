@@ -132,6 +132,22 @@ def test_audit_log_has_one_line_for_each_imported_entry(m1: Server) -> None:
     assert "credential pw of unit web@.service" in imported
 
 
+def test_import_takes_only_the_selected_entries(m1: Server) -> None:
+    """Another entry that is different does not prevent this."""
+    exported = export_all(m1)
+    m1.ok("DELETE", "/v1/applications/gateway?with_data=true")
+    m1.ok("DELETE", "/v1/applications/store/config/none")
+    m1.ok("DELETE", "/v1/applications/store/config/in.a")
+    m1.ok("PUT", "/v1/roles/sso_auditor", {"members": ["user:eve"]})
+    before = export_all(m1)
+    refusal = m1.refused("POST", IMPORT, exported | {"only": ["gateway", "store/out"]})
+    assert refusal["conditions"] == ["the export has no configuration or mapping 'store/out'"]
+    assert m1.refused("POST", IMPORT, exported | {"only": []})["type"] == "malformed-request"
+    assert export_all(m1) == before
+    m1.ok("POST", IMPORT, exported | {"only": ["gateway", "store/in.a"]})
+    assert export_all(m1) == exported | {"roles": before["roles"], "configs": exported["configs"][:1]}
+
+
 def altered(exported: dict[str, Any], section: str, number: int, **members: Any) -> dict[str, Any]:
     document = copy.deepcopy(exported)
     document[section][number] |= members

@@ -88,6 +88,14 @@ class Store(StoreEntry, frozen=True):
     unit_credentials: Annotated[list[UnitCredentialEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
 
 
+class ImportRequest(Store, frozen=True):
+    """An exported store to import. `only` limits the import to these applications (`APP`), configurations and mappings
+    (`APP/NAME`).
+    """
+
+    only: Annotated[list[Text], msgspec.Meta(min_length=1, max_length=limits.MAX_BATCH_ENTRIES)] | None = None
+
+
 class StorePage(Store, frozen=True):
     """One page of an export. To get the next page, send `next` as the parameter `after`. On the last page, `next` is null."""
 

@@ -22,7 +22,7 @@ from ssod.core.mappings import requires_unique_external_ids
 from ssod.db.records import Application
 from ssod.db.records import Mapping as MappingRecord
 from ssod.errors import ImportRefused, Rejected
-from ssod.export.document import Store
+from ssod.export.document import ImportRequest
 from ssod.export.import_repository import ImportRepository, StoreRows
 from ssod.export.rows import (
     config_label,
@@ -30,6 +30,7 @@ from ssod.export.rows import (
     exported_store_to_rows,
     find_import_errors,
     mapping_label,
+    select_entries,
     store_row_labels,
     unit_credential_label,
 )
@@ -46,10 +47,11 @@ class StoreImporter(ServiceBase):
         self._repository = repository
         self._encryption = encryption
 
-    async def import_store(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
-        """Import the whole document, or nothing. Raises ImportRefused, which lists every condition that prevents the import."""
+    async def import_store(self, call: Call, request: ImportRequest, *, dry_run: bool) -> Imported:
+        """Import all selected entries, or none. Raises ImportRefused, which lists every condition that prevents the import."""
         permit = self._authorizer.authorize(call, "import store", audit="later")
         conditions: list[str] = []
+        store = select_entries(request, conditions)
         imported = exported_store_to_rows(store, conditions)
         existing = await self._executor(self._repository.find_existing, imported)
         applications = {each.name: each for each in (*imported.applications, *existing.applications)}

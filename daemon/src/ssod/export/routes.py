@@ -5,7 +5,7 @@ from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.errors import ImportRefused, InvalidValue, RowNotTrusted
-from ssod.export.document import Store, StorePage
+from ssod.export.document import ImportRequest, StorePage
 from ssod.export.exporter import StoreExporter
 from ssod.export.importer import StoreImporter
 from ssod.schemas.export import Imported
@@ -38,5 +38,5 @@ class ExportRoutes(RouteGroup):
         problems=(ImportRefused, *WRITE_ERRORS),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
-    async def import_store(self, request: Request, body: Store) -> Imported:
+    async def import_store(self, request: Request, body: ImportRequest) -> Imported:
         return await self._importer.import_store(request.call, body, dry_run=request.query_flag("dry_run"))

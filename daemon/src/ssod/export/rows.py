@@ -6,10 +6,14 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime
 from functools import partial
+from typing import TypeVar
+
+from msgspec.structs import asdict
 
 from ssod.applications.plan import unusable_application_reasons
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.crypto import envelope
+from ssod.core.import_selection import describe_unmatched_selectors, entry_selectors
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.core.names import require_valid_name
 from ssod.db import records as r
@@ -18,6 +22,8 @@ from ssod.export import document as d
 from ssod.export.import_repository import MappingWithApplication, StoreRows
 from ssod.schemas.export import Counts
 from ssod.unit_credentials.service import check_unit_and_credential_names
+
+E = TypeVar("E", bound=d.StoreEntry)
 
 # A placeholder for the time of the last change. A row gets its real time when it is stored.
 _PLACEHOLDER_UPDATED_AT = datetime.min.replace(tzinfo=UTC)
@@ -69,6 +75,29 @@ def rows_to_export_page(environment_id: str, rows: StoreRows, next_page: str | N
 
 def _envelopes_to_texts(envelopes: Mapping[str, bytes]) -> dict[str, str]:
     return {field: envelope.envelope_to_text(each) for field, each in sorted(envelopes.items())}
+
+
+def select_entries(request: d.ImportRequest, conditions: list[str]) -> d.Store:
+    """The entries that `only` names, or all. If a selector names no entry, add that to `conditions`."""
+    if request.only is None:
+        return request
+    only, matched = set(request.only), set[str]()
+
+    def selected(section: str, entries: list[E]) -> list[E]:
+        matches = [(entry, only & entry_selectors(section, asdict(entry))) for entry in entries]
+        matched.update(*(selectors for _, selectors in matches))
+        return [entry for entry, selectors in matches if selectors]
+
+    store = d.Store(
+        format=request.format,
+        applications=selected("applications", request.applications),
+        configs=selected("configs", request.configs),
+        mappings=selected("mappings", request.mappings),
+        disabled_by_user=selected("disabled_by_user", request.disabled_by_user),
+        unit_credentials=selected("unit_credentials", request.unit_credentials),
+    )
+    conditions += describe_unmatched_selectors(only - matched)
+    return store
 
 
 def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:

@@ -149,6 +149,44 @@ def test_import_dry_run_sends_mappings_with_their_new_application(import_ssod: F
     ]
 
 
+GRANT = {"application": "sftp", "unit": "a.service", "credential": "c", "config": "in", "field": "password"}
+CONFIG = {"application": "sftp2", "name": "sftp", "ciphertexts": {}}
+TWO_APPLICATIONS: dict[str, Any] = {
+    "applications": [SFTP, SFTP | {"name": "sftp2"}],
+    "roles": [{"role": "sso_auditor", "members": []}],
+    "configs": [CONFIG, CONFIG | {"name": "other"}],
+    "mappings": [ALICE, BOB],
+    "unit_credentials": [GRANT],
+    "disabled_by_user": [DISABLED_MAPPING],
+}
+
+
+@pytest.mark.parametrize(
+    ("selectors", "sent"),
+    [
+        (
+            ["sftp"],
+            {"applications": [SFTP], "mappings": [ALICE, BOB], "disabled_by_user": [DISABLED_MAPPING], "unit_credentials": [GRANT]},
+        ),
+        (["sftp/user:alice", "sftp2/sftp"], {"configs": [CONFIG], "mappings": [ALICE], "disabled_by_user": []}),
+        (["sftp/user:bob"], {"mappings": [BOB], "disabled_by_user": [DISABLED_MAPPING]}),
+    ],
+)
+def test_import_sends_only_the_selected_entries(
+    import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, selectors: list[str], sent: dict[str, Any]
+) -> None:
+    file = write_export(tmp_path / "s.yml", **TWO_APPLICATIONS)
+    assert ssoctl("import", file, *(f"--only={each}" for each in selectors)).code == 0
+    assert {name: value for request in import_ssod.requests for name, value in request.body.items() if name != "format"} == sent
+
+
+@pytest.mark.parametrize("selector", ["", "sft", "sftp/", "sftp/alice", "sftp/*", "sftp/a.service", "sso_auditor"])
+def test_import_sends_nothing_if_a_selector_names_no_entry(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, selector: str) -> None:
+    result = ssoctl("import", write_export(tmp_path / "s.yml", **TWO_APPLICATIONS), "--only", "sftp2", "--only", selector)
+    assert (result.code, fake.request_lines()) == (2, [])
+    assert [line.rpartition(" ")[2] for line in result.err.splitlines() if line.startswith("  - ")] == [repr(selector)]
+
+
 def test_import_reports_its_progress_if_ssod_refuses_a_part(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The message adds that the same command continues from there."""
 

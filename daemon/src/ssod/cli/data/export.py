@@ -57,6 +57,14 @@ def import_store(
     context: typer.Context,
     *,
     file: Annotated[Path, path_argument("A file that `export` has written; `-` for standard input.")],
+    only: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--only",
+            metavar="APP[/NAME]",
+            help="Import only this application with its data, or only this configuration or mapping; can be repeated.",
+        ),
+    ] = None,
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
@@ -67,7 +75,7 @@ def import_store(
     session = get_session(context)
     with open_seekable(file) as stream:
         with progress_bar(stream_size(stream), "entries read", quiet=as_json) as advance:
-            entries = ExportFile(file, stream, advance)
+            entries = ExportFile(file, stream, advance, only or ())
         importer = ImportRun(session, str(file), dry_run=dry_run)
         with progress_bar(entries.counts.total(), "entries", quiet=as_json) as advance:
             for batch in split_import_batches(entries, importer.application_exists if dry_run else None):

@@ -7,7 +7,7 @@ import os
 import re
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager, nullcontext
 from hashlib import blake2b
 from pathlib import Path
@@ -21,6 +21,7 @@ from ssod.cli.common.files import STDIN_PATH, unreadable_file_error
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.formats.csv_reader import InputLineError
 from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, EXPORT_SECTIONS, Entry, ExportFileItem
+from ssod.core.import_selection import describe_unmatched_selectors, entry_selectors
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 
@@ -80,8 +81,13 @@ def open_seekable(path: Path, description: str = "the store") -> Iterator[Binary
 class ExportFile:
     """The entries of an exported store. The file is read completely before the import, so that a faulty one imports nothing."""
 
-    def __init__(self, path: Path, stream: BinaryIO, advance: ProgressCallback) -> None:
-        """Raises UsageError if the file is not an exported store. The message quotes nothing from it."""
+    def __init__(self, path: Path, stream: BinaryIO, advance: ProgressCallback, only: Collection[str] = ()) -> None:
+        """With selectors in `only`, leave out all entries that they do not name.
+
+        Raises UsageError if the file is not an exported store, or if a selector names no entry. The message quotes nothing from the
+        file.
+        """
+        self._only = frozenset(only)
         self._path = path
         self._stream = stream
         self._start = stream.tell()
@@ -96,6 +102,12 @@ class ExportFile:
                 self._validate_and_index(advance)
         except InputLineError as error:
             raise self._invalid_file_error(error.message, error.line) from None
+        if self._unmatched:
+            raise UsageError(
+                f"--only names something that is not in {path}; nothing was imported",
+                conditions=describe_unmatched_selectors(self._unmatched),
+                next_step="write APP, APP/CONFIGURATION or APP/PRINCIPAL, with the names that the file has",
+            )
 
     def _validate_and_index(self, advance: ProgressCallback) -> None:
         self.counts: Counter[str] = Counter()
@@ -104,6 +116,7 @@ class ExportFile:
         # The mappings that users have disabled, as keys from `mapping_id_hash`. The file lists them at its end, but each request to
         # ssod must say which of its mappings are disabled.
         self.disabled: set[bytes] = set()
+        self._unmatched = set(self._only)
         others: dict[str, Any] = {}
         for number, item in enumerate(self._read_items_from_start()):
             if item.name in EXPORT_SECTIONS:
@@ -126,6 +139,10 @@ class ExportFile:
             raise self._invalid_file_error(f"{item.name} is not a list of entries", item.line)
         if not all(isinstance(entry.get(part, ""), str) for part in ("application", "name", "principal")):
             raise self._invalid_file_error(f"{item.name} has an entry with a name that is not text", item.line)
+        if not self._is_selected(item):
+            return
+        if self._unmatched:
+            self._unmatched -= entry_selectors(item.name, entry)
         self.counts[item.name] += 1
         if item.name == "applications":
             self.applications[entry.get("name", "")] = _application_stub(entry)
@@ -134,12 +151,15 @@ class ExportFile:
                 raise self._invalid_file_error(f"{item.name} has an entry that is not an application and a principal", item.line)
             self.disabled.add(mapping_id_hash(entry))
 
+    def _is_selected(self, item: ExportFileItem) -> bool:
+        return not self._only or not self._only.isdisjoint(entry_selectors(item.name, item.value))
+
     def iter_applications_first(self) -> Iterator[ExportFileItem]:
-        """Yield every entry. Applications come first, because other entries refer to them."""
+        """Yield every selected entry. Applications come first, because other entries refer to them."""
         is_sorted = next(iter(self.counts), "applications") == "applications" or not self.counts["applications"]
         try:
             for sections in (EXPORT_SECTIONS,) if is_sorted else (EXPORT_SECTIONS[:1], EXPORT_SECTIONS[1:]):
-                yield from (item for item in self._read_items_from_start() if item.name in sections)
+                yield from (item for item in self._read_items_from_start() if item.name in sections and self._is_selected(item))
         except (_NonCanonicalExport, InputLineError):
             raise UsageError(f"{self._path} was changed while it was imported", next_step="run it again") from None
 
