@@ -52,6 +52,8 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("decrypt", "POST", "/v1/decrypt-batch", VALUE | {"ciphertexts": ["hf1."]}),
     ("encrypt", "POST", "/v1/transit/app/encrypt/c", {"plaintext": ""}),
     ("encrypt", "POST", "/v1/transit/encrypt/app", {"plaintext": ""}),
+    ("encrypt", "POST", "/v1/transit/app/rewrap/c", {"ciphertext": "vault:v1:hf1."}),
+    ("encrypt", "POST", "/v1/transit/rewrap/app", {"ciphertext": "vault:v1:hf1."}),
     ("encrypt", "GET", "/v1/sys/internal/ui/mounts/transit%2Fapp", None),
     ("decrypt", "POST", "/v1/transit/app/decrypt/c", {"ciphertext": "vault:v1:hf1."}),
     ("decrypt", "POST", "/v1/transit/decrypt/app", {"ciphertext": "vault:v1:hf1."}),

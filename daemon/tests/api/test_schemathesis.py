@@ -33,7 +33,7 @@ from schemathesis.config import SchemathesisConfig
 from servers import Fleet, Server
 from urllib3 import HTTPResponse
 
-from ssod.openbao.system import _STATUS_WITH_BODY_PATTERN
+from ssod.openbao.parameters import STATUS_WITH_BODY_PATTERN
 
 pytestmark = pytest.mark.slow
 
@@ -151,10 +151,12 @@ def floats_to_integers(value: Any) -> Any:
 
 
 def with_described_status(case: Case) -> Case:
-    """A caller can choose the status code of one answer. Replace each valid choice by a code that is described."""
+    """A caller can choose the status code of some answers. Replace each valid choice by a code that is described."""
     for name in case.query.keys() & {"activecode", "sealedcode"}:
-        if re.fullmatch(_STATUS_WITH_BODY_PATTERN, str(case.query[name])):
+        if re.fullmatch(STATUS_WITH_BODY_PATTERN, str(case.query[name])):
             case.query[name] = "503"
+    if isinstance(case.body, dict) and re.fullmatch(STATUS_WITH_BODY_PATTERN, str(case.body.get("partial_failure_response_code"))):
+        case.body["partial_failure_response_code"] = 200
     return case
 
 

@@ -171,6 +171,9 @@ def test_missing_secret_returns_404_without_a_message(client: Client, path: str)
         (SECRET_PATH, {"X-Vault-Namespace": "team1/"}),
         (SECRET_PATH, {"X-Vault-Wrap-TTL": "60"}),
         (SECRET_PATH + "?version=1", {}),
+        (SECRET_PATH + "?help=1", {}),
+        (SECRET_PATH + "?list=true", {}),
+        (SECRET_PATH + "?scan=1", {}),
         ("/v1/secret/sftp/in", {}),
         ("/v1/kv/sftp/in", {}),
         ("/v1/auth/token/lookup", {}),
@@ -235,6 +238,7 @@ def test_batch_reports_which_values_failed(client: Client) -> None:
         {"plaintext": VALUE, "key_version": 2},
         {"plaintext": VALUE, "convergent_encryption": True},
         {"batch_input": []},
+        {"batch_input": [{"plaintext": VALUE}], "partial_failure_response_code": 204},
     ],
 )
 def test_encryption_with_invalid_or_unsupported_options_is_refused(client: Client, body: Any) -> None:
@@ -369,6 +373,8 @@ def test_an_expected_version_may_be_text(writer: Client) -> None:
         ({"max_versions": "5"}, 400),
         ({"cas_required": "true"}, 400),
         ({"cas_required": True}, 400),
+        ({"metadata_cas_required": False, "metadata_cas": None}, 204),
+        ({"metadata_cas": 0}, 400),
         ({"delete_version_after": "1h"}, 400),
         ({"custom_metadata": {"owner": "me"}}, 400),
     ],

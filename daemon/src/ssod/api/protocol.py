@@ -27,10 +27,10 @@ MAX_FAST_PATH_LENGTH_DIGITS: Final = 4
 # The Host header: a name or address, perhaps with a port. Programs that use a unix socket may leave it empty.
 _HOST_HEADER_PATTERN: Final = re.compile(rb"[A-Za-z0-9._~!$&'()*+,;=%:\[\]-]*")
 
-# Clients of the OpenBao API use the method LIST, which httptools refuses. Replace it with LINK, which httptools accepts and no
-# client sends.
-_LIST_METHOD: Final = b"LIST "
-_LIST_METHOD_SUBSTITUTE: Final = b"LINK "
+# Clients of the OpenBao API use the methods LIST and SCAN, which httptools refuses. Replace them with LINK, which httptools accepts
+# and no client sends.
+_LIST_METHODS: Final = (b"LIST ", b"SCAN ")
+_LIST_METHOD_SUBSTITUTE: Final = b"LINK"
 
 # Some clients, such as Java's, offer HTTP/2 in a plain request. httptools would then treat the body as HTTP/2, but ssod always
 # continues with HTTP/1.1. So rename the header `Upgrade`.
@@ -105,7 +105,7 @@ class HttpConnection(HttpToolsProtocol):
     fast_route: Any = None  # ssod.api.app.FastRoute
     fast_body: bytes = b""
     handled_fast = False  # whether the data just received had a request for the fast path
-    is_list_request = False  # the request began with LIST
+    list_method: str | None = None  # LIST or SCAN, if the request began with it
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         self.peer = self.identify_peer(transport)
@@ -121,8 +121,8 @@ class HttpConnection(HttpToolsProtocol):
     def data_received(self, data: bytes) -> None:
         self.chunk_bytes = len(data)
         if not self.is_receiving:
-            if data.startswith(_LIST_METHOD):
-                data, self.is_list_request = _LIST_METHOD_SUBSTITUTE + data[len(_LIST_METHOD) :], True
+            if data.startswith(_LIST_METHODS):
+                self.list_method, data = data[:4].decode(), _LIST_METHOD_SUBSTITUTE + data[4:]
             if b"pgrade:" in data:
                 head, end, body = data.partition(b"\r\n\r\n")
                 data = _UPGRADE_HEADER.sub(_UPGRADE_HEADER_SUBSTITUTE, head) + end + body
@@ -305,8 +305,8 @@ class HttpConnection(HttpToolsProtocol):
 
     def _start_asgi_cycle(self, body: bytes) -> None:
         super().on_headers_complete()
-        if self.is_list_request:
-            self.scope["method"], self.is_list_request = "LIST", False  # httptools has read LINK (see _LIST_METHOD)
+        if self.list_method:
+            self.scope["method"], self.list_method = self.list_method, None  # httptools has read LINK (see _LIST_METHODS)
         if self.is_last_request:
             self.cycle.keep_alive = False
         if body:

@@ -20,6 +20,7 @@ from ssod.failover.takeover_routes import TakeoverRoutes
 from ssod.mappings.routes import MappingRoutes
 from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
+from ssod.openbao.kv_metadata import OpenBaoKvMetadataRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
 from ssod.rights.routes import RightsRoutes
@@ -76,7 +77,8 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
     ]
     openbao = [
         *OpenBaoSystemRoutes(context).routes(),
-        *OpenBaoKvRoutes(services.applications, services.configs).routes(),
+        *OpenBaoKvRoutes(services.configs).routes(),
+        *OpenBaoKvMetadataRoutes(services.applications, services.configs).routes(),
         *OpenBaoTransitRoutes(context, services.encryption).routes(),
     ]
     return RouteTables(api=[*api, *OpenApiRoutes([*api, *openbao]).routes()], page=page, openbao=openbao)

@@ -1,14 +1,14 @@
 """Adapts ssod to the OpenBao API: how its clients write a request, and how they read a refusal.
 
-The routes are in kv.py, system.py and transit.py. They form a separate App on the same listeners, so that ssod's own API need not
-accept such requests.
+The routes are in the other files of this package. They form a separate App on the same listeners, so that ssod's own API need
+not accept such requests.
 """
 
 import re
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import unquote
 
 import msgspec
 
@@ -18,6 +18,7 @@ from ssod.api.request_body import Headers, require_uncompressed_body
 from ssod.api.response import JSON_CONTENT_TYPE, Response, problem_document, problem_response
 from ssod.api.routing import RouteGroup
 from ssod.errors import Forbidden, NoSuchPath, NotFound, OpenBaoFeatureNotSupported, SsodError
+from ssod.openbao.parameters import parse_query
 from ssod.schemas.base import Problem
 
 OPENBAO_DOCS_HINT = "see docs/guide/openbao-api.md"
@@ -102,18 +103,20 @@ class OpenBaoRoutes(RouteGroup):
 
 
 class OpenBaoApp(App):
-    """Accepts PUT as POST, and LIST as GET with `list=true`. Unknown query parameters are ignored."""
+    """Accepts PUT as POST, LIST as GET with `list=true`, and SCAN as GET with `scan=true`."""
 
     check_content_type = staticmethod(require_uncompressed_body)
     error_response = staticmethod(error_response)
+    _parse_query = staticmethod(parse_query)
 
     def __init__(self, routes: list[Route], context: AppContext) -> None:
         guarded = [route._replace(handler=_with_openbao_header_check(route.handler)) for route in routes]
         super().__init__([*guarded, *(each._replace(method="PUT") for each in guarded if each.method == "POST")], context)
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
-        if scope["method"] == "LIST":
-            scope = scope | {"method": "GET", "query_string": b"list=true"}
+        if scope["method"] in {"LIST", "SCAN"}:
+            query = b"%b&%b=true" % (scope["query_string"], scope["method"].lower().encode())
+            scope = scope | {"method": "GET", "query_string": query}
         await super().__call__(scope, receive, send)
 
     def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
@@ -141,12 +144,6 @@ class OpenBaoApp(App):
         raise OpenBaoFeatureNotSupported(
             "ssod supports only a part of the OpenBao API, and not this path", next_step=OPENBAO_DOCS_HINT
         )
-
-    @staticmethod
-    def _parse_query(text: bytes, route: Route) -> dict[str, str]:
-        known = {query.name for query in route.description.query}
-        parameters = parse_qsl(text.decode("latin-1"), keep_blank_values=True)
-        return {name: value for name, value in parameters if name in known}
 
 
 class ApiDispatcher:

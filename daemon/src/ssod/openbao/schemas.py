@@ -1,4 +1,4 @@
-"""What clients of the OpenBao API send and receive. Clients also send members that are not defined here; ssod ignores those."""
+"""What clients of the OpenBao API send and receive. Clients also send members that are not defined here (parameters.py)."""
 
 from typing import Annotated, Generic, TypeVar
 
@@ -73,6 +73,8 @@ class MetadataBody(msgspec.Struct):
     cas_required: bool | str | None = None
     delete_version_after: str | int | None = None
     custom_metadata: dict[str, str] | None = None
+    metadata_cas: int | str | None = None
+    metadata_cas_required: bool | str | None = None
 
 
 class Options(msgspec.Struct):
@@ -216,12 +218,19 @@ class TransitEncryptBody(PlainItem, kw_only=True):
     """Either a plaintext or a batch."""
 
     batch_input: Annotated[list[PlainItem], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)] | None = None
+    partial_failure_response_code: int | str | None = None
 
 
-class TransitDecryptBody(SealedItem, kw_only=True):
+class TransitRewrapBody(SealedItem, kw_only=True):
     """Either a ciphertext or a batch."""
 
     batch_input: Annotated[list[SealedItem], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)] | None = None
+
+
+class TransitDecryptBody(TransitRewrapBody, kw_only=True):
+    """Either a ciphertext or a batch."""
+
+    partial_failure_response_code: int | str | None = None
 
 
 class Result(msgspec.Struct, omit_defaults=True):

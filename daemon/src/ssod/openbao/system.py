@@ -1,29 +1,23 @@
 """What clients of the OpenBao API request before they read a secret: the engine of a path, their own identity, and health."""
 
-import re
 from datetime import timedelta
-from typing import Annotated
-
-import msgspec
 
 from ssod import __version__
 from ssod.api.app import Request
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
-from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, MalformedRequest
+from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.openbao import schemas
 from ssod.openbao.app import OpenBaoRoutes
+from ssod.openbao.parameters import HttpStatusWithBody, openbao_answer, requested_status
 from ssod.schemas.base import format_timestamp
 
 # Sent instead of a token, because the connection identifies the caller.
 PLACEHOLDER_OPENBAO_TOKEN = "none-needed"  # noqa: S105
 OPENBAO_TOKEN_TTL_SECONDS = 3600
 
-# The statuses whose answer has a body.
-_STATUS_WITH_BODY_PATTERN = "20[0-36-9]|2[1-9][0-9]|30[0-35-9]|3[1-9][0-9]|[45][0-9][0-9]"
-HttpStatusWithBody = Annotated[str, msgspec.Meta(pattern=f"^({_STATUS_WITH_BODY_PATTERN})$")]
 HEALTH_ACTIVE_CODE_PARAMETER = QueryParameter(
     "activecode", HttpStatusWithBody, "The status when this server can decrypt, in place of 200."
 )
@@ -77,7 +71,7 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
             ttl=OPENBAO_TOKEN_TTL_SECONDS,
             creation_ttl=OPENBAO_TOKEN_TTL_SECONDS,
         )
-        return schemas.Answer(request_id=request.call.tracking_id, data=token)
+        return openbao_answer(request, token)
 
     @route("POST", "/v1/auth/token/renew-self", "Do nothing: there is no token to renew", OPEN_TO_ANYBODY)
     def renew_token(self, request: Request) -> schemas.LoggedIn:
@@ -117,9 +111,8 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
             server_time_utc=int(self._node.clock.now().utc.timestamp()),
             version=__version__,
         )
-        status = (
-            _requested_http_status(request, "sealedcode", 503) if sealed else _requested_http_status(request, "activecode", 200)
-        )
+        name, default = ("sealedcode", 503) if sealed else ("activecode", 200)
+        status = requested_status(name, request.query.get(name), default)
         return json_response(health)._replace(status=status)
 
     @route("GET", "/v1/sys/init", "Whether there is a master secret", OPEN_TO_ANYBODY)
@@ -144,12 +137,4 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
 
 def _engine_mount_answer(request: Request, path: str, kind: str) -> schemas.Answer[schemas.Mount]:
     mount = schemas.Mount(path, kind, schemas.MountOptions() if kind == "kv" else None)
-    return schemas.Answer(request_id=request.call.tracking_id, data=mount)
-
-
-def _requested_http_status(request: Request, name: str, default: int) -> int:
-    """The HTTP status that the caller wants, from the query parameter `name`. Without this parameter, `default`."""
-    text = request.query.get(name, str(default))
-    if re.fullmatch(_STATUS_WITH_BODY_PATTERN, text) is None:
-        raise MalformedRequest(f"{name} must be an HTTP status that allows a body")
-    return int(text)
+    return openbao_answer(request, mount)

@@ -10,8 +10,7 @@ from typing import TypeVar
 import msgspec
 
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_decoder
-from ssod.api.response import Response
+from ssod.api.response import Response, json_response
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS
 from ssod.api.routing import handle_after_prerequisite, route
 from ssod.applications.encryption import EncryptionService
@@ -20,6 +19,7 @@ from ssod.errors import InvalidValue, MalformedRequest, MasterLost, OpenBaoFeatu
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.openbao import schemas
 from ssod.openbao.app import OpenBaoRoutes, openbao_error_document
+from ssod.openbao.parameters import lenient_body_decoder, openbao_answer, requested_status
 
 # Clients expect this text before a ciphertext. Ciphertexts from ssod's own API have no prefix, and are accepted too.
 TRANSIT_CIPHERTEXT_PREFIX = "vault:v1:"
@@ -29,8 +29,9 @@ TransitValueT = TypeVar("TransitValueT")
 # A batch with a refused value has another status, so it needs its own response.
 TransitResult = schemas.Answer[schemas.Transit] | Response
 
-_decode_transit_encrypt_body = body_decoder(schemas.TransitEncryptBody)
-_decode_transit_decrypt_body = body_decoder(schemas.TransitDecryptBody)
+_decode_transit_encrypt_body = lenient_body_decoder(schemas.TransitEncryptBody)
+_decode_transit_decrypt_body = lenient_body_decoder(schemas.TransitDecryptBody)
+_decode_transit_rewrap_body = lenient_body_decoder(schemas.TransitRewrapBody)
 
 
 class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
@@ -47,7 +48,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
             *(each._replace(path=each.path.replace("/{application}", "").replace("{context}", "{key}")) for each in routes),
         ]
 
-    # To be fast, these handlers use a coroutine only if they must wait.
+    # To be fast, `encrypt` and `decrypt` use a coroutine only if they must wait.
 
     @route(
         "POST",
@@ -60,22 +61,23 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
     )
     def encrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
-        body = _decode_transit_encrypt_body(request.body or b"{}")
+        body, ignored = _decode_transit_encrypt_body(request.body)
         application = self._authorizer.cached_application(name)
         if application is None:
             return handle_after_prerequisite(partial(self._authorizer.load_application, name), partial(self.encrypt, request))
 
         def encrypt_values(values: Sequence[bytes]) -> list[schemas.Result]:
-            sealed = self._encryption.encrypt(request.call, application, context, values)
-            return [schemas.Result(ciphertext=TRANSIT_CIPHERTEXT_PREFIX + each, key_version=1) for each in sealed]
+            return _ciphertext_results(self._encryption.encrypt(request.call, application, context, values))
 
         try:
             if body.batch_input is not None:
-                return _process_transit_batch(request, body.batch_input, _transit_item_plaintext, encrypt_values)
+                status = requested_status("partial_failure_response_code", body.partial_failure_response_code, 400)
+                results = _process_transit_batch(body.batch_input, _transit_item_plaintext, encrypt_values)
+                return _transit_batch_answer(request, results, status, ignored)
             (result,) = encrypt_values([_transit_item_plaintext(body)])
         except MasterLost:
             return handle_after_prerequisite(self._encryption.keyring_for_encryption, partial(self.encrypt, request))
-        return _transit_answer(request, schemas.Transit(ciphertext=result.ciphertext, key_version=1))
+        return openbao_answer(request, schemas.Transit(ciphertext=result.ciphertext, key_version=1), ignored)
 
     @route(
         "POST",
@@ -89,7 +91,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
     )
     def decrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
-        body = _decode_transit_decrypt_body(request.body or b"{}")
+        body, ignored = _decode_transit_decrypt_body(request.body)
         application = self._authorizer.cached_application(name)
         if application is None:
             return handle_after_prerequisite(partial(self._authorizer.load_application, name), partial(self.decrypt, request))
@@ -98,9 +100,38 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
             return [schemas.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]
 
         if body.batch_input is not None:
-            return _process_transit_batch(request, body.batch_input, _transit_item_ciphertext, decrypt_values)
+            status = requested_status("partial_failure_response_code", body.partial_failure_response_code, 400)
+            results = _process_transit_batch(body.batch_input, _transit_item_ciphertext, decrypt_values)
+            return _transit_batch_answer(request, results, status, ignored)
         (result,) = decrypt_values([_transit_item_ciphertext(body)])
-        return _transit_answer(request, schemas.Transit(plaintext=result.plaintext))
+        return openbao_answer(request, schemas.Transit(plaintext=result.plaintext), ignored)
+
+    @route(
+        "POST",
+        "/v1/transit/{application}/rewrap/{context}",
+        "Encrypt a ciphertext again with the current secret, or up to 1,000",
+        "encrypt",
+        body=schemas.TransitRewrapBody,
+        problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS, *ENCRYPT_ERRORS, InvalidValue),
+        max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
+    )
+    async def rewrap(self, request: Request) -> schemas.Answer[schemas.Transit]:
+        """As in OpenBao, a batch has status 200 even if its values are refused."""
+        name, context = _parse_transit_key_name(request)
+        body, ignored = _decode_transit_rewrap_body(request.body)
+        application = await self._authorizer.load_application(name)
+        self._authorizer.authorize(request.call, "encrypt", application, audit="never")
+        await self._encryption.keyring_for_encryption()  # decrypt nothing while this server cannot encrypt
+
+        def rewrap_values(values: Sequence[str]) -> list[schemas.Result]:
+            plaintexts = self._encryption.decrypt(request.call, application, context, values)
+            return _ciphertext_results(self._encryption.encrypt(request.call, application, context, plaintexts))
+
+        if body.batch_input is not None:
+            results = _process_transit_batch(body.batch_input, _transit_item_ciphertext, rewrap_values)
+            return openbao_answer(request, schemas.Transit(batch_results=results), ignored)
+        (result,) = rewrap_values([_transit_item_ciphertext(body)])
+        return openbao_answer(request, schemas.Transit(ciphertext=result.ciphertext, key_version=1), ignored)
 
 
 def _parse_transit_key_name(request: Request) -> tuple[str, str]:
@@ -143,15 +174,16 @@ def _transit_item_ciphertext(item: schemas.SealedItem) -> str:
     return item.ciphertext.removeprefix(TRANSIT_CIPHERTEXT_PREFIX)
 
 
+def _ciphertext_results(ciphertexts: list[str]) -> list[schemas.Result]:
+    return [schemas.Result(ciphertext=TRANSIT_CIPHERTEXT_PREFIX + each, key_version=1) for each in ciphertexts]
+
+
 def _process_transit_batch(
-    request: Request,
     items: Sequence[TransitItemT],
     read: Callable[[TransitItemT], TransitValueT],
     process: Callable[[Sequence[TransitValueT]], list[schemas.Result]],
-) -> TransitResult:
-    """Each value has a result or an error. If one has an error, the whole answer is a refusal that also contains the other
-    results.
-    """
+) -> list[schemas.Result]:
+    """A result or an error for each value, in order."""
     results: dict[int, schemas.Result] = {}
     values: dict[int, TransitValueT] = {}
     for number, item in enumerate(items):
@@ -162,12 +194,7 @@ def _process_transit_batch(
     results |= _process_isolating_failures(values, process)
     for number, item in enumerate(items):
         results[number].reference = item.reference or ""
-    data = schemas.Transit(batch_results=[results[number] for number in range(len(items))])
-    failed = sum(each.error is not None for each in results.values())
-    if not failed:
-        return _transit_answer(request, data)
-    refusal = openbao_error_document(InvalidValue(f"{failed} of {len(items)} values were refused"), request.call.tracking_id)
-    return Response(msgspec.json.encode(msgspec.structs.asdict(refusal) | {"data": data}), HTTPStatus.BAD_REQUEST)
+    return [results[number] for number in range(len(items))]
 
 
 def _process_isolating_failures(
@@ -185,5 +212,17 @@ def _process_isolating_failures(
     return _process_isolating_failures(dict(items[:half]), process) | _process_isolating_failures(dict(items[half:]), process)
 
 
-def _transit_answer(request: Request, data: schemas.Transit) -> schemas.Answer[schemas.Transit]:
-    return schemas.Answer(request_id=request.call.tracking_id, data=data)
+def _transit_batch_answer(
+    request: Request, results: list[schemas.Result], partial_failure_status: int, ignored: Sequence[str]
+) -> TransitResult:
+    """If a value has an error, the answer is a refusal that also contains the other results. The caller can choose another status
+    for the case that only some values have an error.
+    """
+    answer = openbao_answer(request, schemas.Transit(batch_results=results), ignored)
+    failed = sum(each.error is not None for each in results)
+    if not failed:
+        return answer
+    if failed < len(results) and partial_failure_status != HTTPStatus.BAD_REQUEST:
+        return json_response(answer)._replace(status=partial_failure_status)
+    refusal = openbao_error_document(InvalidValue(f"{failed} of {len(results)} values were refused"), request.call.tracking_id)
+    return Response(msgspec.json.encode(msgspec.structs.asdict(refusal) | {"data": answer.data}), HTTPStatus.BAD_REQUEST)
