@@ -32,6 +32,7 @@ PACKAGES = [
     "applications",
     "mappings",
     "unit_credentials",
+    "history",
     "export",
     "secret",
     "rotation",

@@ -10,6 +10,7 @@ SsodError
 │   ├── ActivationRefused           lists every failed condition
 │   ├── RotationRefused             lists every failed condition
 │   ├── RestoreRefused              lists every failed condition
+│   ├── RollbackRefused             also an undelete or a destroy
 │   ├── ApplicationInUse
 │   ├── ImportRefused               lists every failed condition
 │   ├── WouldLoseData               lists everything that would be lost
@@ -109,6 +110,10 @@ class ActivationRefused(Refused):
 
 class RotationRefused(Refused):
     problem, title = "rotation-refused", "the master secret cannot be rotated yet"
+
+
+class RollbackRefused(Refused):
+    problem, title = "rollback-refused", "the history cannot do this"
 
 
 class RestoreRefused(Refused):
@@ -295,6 +300,10 @@ class ApplicationNotFound(NotFound):
 class ConfigNotFound(NotFound):
     problem, title = "config-not-found", "no such configuration"
     default_next_step = "list those that exist with `ssoctl config list APPLICATION`"
+
+
+class VersionNotFound(NotFound):
+    problem, title = "version-not-found", "the history does not have this version"
 
 
 class RoleNotFound(NotFound):

@@ -6,6 +6,7 @@ This also works while the database cannot be reached, because the server has a c
 import asyncio
 import itertools
 from collections.abc import Callable, Collection, Iterable, Sequence
+from contextlib import suppress
 from datetime import datetime
 from typing import Final, Literal
 
@@ -19,7 +20,14 @@ from ssod.core.ha.ledger import LedgerRevocation
 from ssod.core.names import VALID_NAME_PATTERN
 from ssod.db.records import Application, Revocation
 from ssod.db.signing.tables import PRINCIPAL_COLUMNS
-from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
+from ssod.errors import (
+    ApplicationDisabled,
+    ApplicationNotFound,
+    AuditUnavailable,
+    CertificateRevoked,
+    DatabaseUnavailable,
+    SsoDisabled,
+)
 
 # If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RIGHTS_RELOAD_SECONDS
 # seconds, or for RIGHTS_RELOAD_BACKOFF_FACTOR times the duration of the read if that is longer.
@@ -40,9 +48,18 @@ class Permit:
         self._log = log
         self._call = call
 
+    @property
+    def caller(self) -> Caller:
+        return self._call.caller
+
     def audit(self, action: str, subject: str = "", key_id: str = "", outcome: str = "allowed") -> None:
         """Write a line to the audit log. Call this before the change or the disclosure. Raises AuditUnavailable."""
         self._log.record(self._call, action, subject, key_id, outcome)
+
+    def audit_new_version(self, subject: str, version: int, fields: Sequence[str]) -> None:
+        """Call this after a change, because only the transaction decides its version."""
+        with suppress(AuditUnavailable):  # the line before the change has allowed it, and the status reports the problem
+            self.audit("new version", f"{subject} version {version}{': ' if fields else ''}{', '.join(fields)}")
 
 
 class Authorizer:

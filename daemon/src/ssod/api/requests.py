@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from ssod.core import limits
+from ssod.core.history import HistoryDays, HistoryVersions
 from ssod.core.validation_messages import PORT_PATTERN
 from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
@@ -60,8 +61,15 @@ class FlagsBody(RequestBody):
     credential_cache: bool | None = None
 
 
+class HistoryLimitsBody(RequestBody):
+    """Limits that are missing keep their value."""
+
+    versions: HistoryVersions | None = None
+    days: HistoryDays | None = None
+
+
 class ApplicationBody(RequestBody):
-    """If `enabled`, `type` or `flags` are missing, they keep their value."""
+    """If `enabled`, `type`, `flags` or `history` are missing, they keep their value."""
 
     description: ShortText = ""
     contact: ShortText = ""
@@ -71,6 +79,7 @@ class ApplicationBody(RequestBody):
     fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     type: ApplicationType | None = None
     flags: FlagsBody = msgspec.field(default_factory=FlagsBody)
+    history: HistoryLimitsBody = msgspec.field(default_factory=HistoryLimitsBody)
     data_loss: Literal["refuse", "accept"] = "refuse"
     if_version: int | None = None
 
@@ -84,11 +93,39 @@ class SsoBody(RequestBody):
 
 
 class ConfigBody(RequestBody):
-    """Instead of `properties`, the body can have `ciphertexts` from an export."""
+    """Instead of `properties`, the body can have `ciphertexts` from an export. With `merge`, the other fields keep their values."""
 
     properties: dict[str, FieldValue] | None = None
     ciphertexts: dict[str, str] | None = None
     if_version: int | None = None
+    merge: bool = False
+
+
+VersionNumber = Annotated[int, msgspec.Meta(ge=1, le=limits.MAX_VERSION_NUMBER)]
+
+
+class RollbackBody(RequestBody):
+    """Without `to`, go back to the version before the current one."""
+
+    to: VersionNumber | None = None
+    if_version: int | None = None
+
+
+class DestroyBody(RequestBody):
+    versions: Annotated[list[VersionNumber], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
+
+
+class UndeleteApplicationBody(RequestBody):
+    """`after` is the `next` of the page before."""
+
+    after: ShortText | None = None
+
+
+class RollbackApplicationBody(RequestBody):
+    """`after` is the `next` of the page before."""
+
+    to: Annotated[datetime, msgspec.Meta(tz=True)]
+    after: ShortText | None = None
 
 
 class UnitCredentialBody(RequestBody):

@@ -20,6 +20,10 @@ class Changes(NamedTuple):
     def __bool__(self) -> bool:
         return any((self.added, self.changed, self.removed))
 
+    @property
+    def names(self) -> list[str]:
+        return sorted((*self.added, *self.changed, *self.removed))
+
 
 class Ciphertexts(NamedTuple):
     """Values that a caller sends encrypted, for example from an export."""
@@ -37,11 +41,15 @@ def encrypt_fields(keyring: Keyring, place: PlaceOfField, values: Mapping[str, s
     return {field: keyring.encrypt(place(field), value.encode(), random) for field, value in values.items()}
 
 
+def diff_fields(stored: Mapping[str, str], desired: Mapping[str, str]) -> Changes:
+    changed = [field for field in stored.keys() & desired.keys() if stored[field] != desired[field]]
+    return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))
+
+
 def diff_encrypted_fields(
     keyring: Keyring, place: PlaceOfField, stored: Mapping[str, bytes], desired: Mapping[str, str]
 ) -> Changes:
     """The result shows whether a guessed value is right, so audit this like a disclosure."""
-    changed = [
-        field for field in stored.keys() & desired.keys() if keyring.decrypt(place(field), stored[field]) != desired[field].encode()
-    ]
-    return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))
+    # Do not decrypt a value that is removed: it may be damaged.
+    values = {field: keyring.decrypt(place(field), each).decode() if field in desired else "" for field, each in stored.items()}
+    return diff_fields(values, desired)

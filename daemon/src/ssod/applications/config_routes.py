@@ -19,6 +19,8 @@ from ssod.api.route_spec import (
 )
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.config_repository import WriteOptions
+from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigResponse, ConfigService, DecryptedConfig
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES
 from ssod.db.records import ConfigEntry
@@ -35,9 +37,10 @@ REVEAL_PARAMETER = QueryParameter("reveal", bool, "Every value, also of masked f
 
 
 class ConfigRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, configs: ConfigService) -> None:
+    def __init__(self, context: ServiceContext, configs: ConfigService, writer: ConfigWriter) -> None:
         super().__init__(context)
         self._configs = configs
+        self._writer = writer
         self._feed = context.feed
 
     @route(
@@ -107,8 +110,9 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         values = ciphertexts_from_body(request, body.ciphertexts, "properties", body.properties) or body.properties
         if values is None:
             raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them")
-        version, changes = await self._configs.put(
-            request.call, application, name, values, body.if_version, dry_run=request.query_flag("dry_run")
+        options = WriteOptions(body.if_version, merge=body.merge)
+        version, changes, _ = await self._writer.put(
+            request.call, application, name, values, options, dry_run=request.query_flag("dry_run")
         )
         field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)
         return schemas.ConfigWritten(version=version, changes=field_changes)
@@ -123,7 +127,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
     )
     async def delete_config(self, request: Request) -> Deleted:
         application, name = request.path
-        version = await self._configs.delete(request.call, application, name, dry_run=request.query_flag("dry_run"))
+        version = await self._writer.delete(request.call, application, name, dry_run=request.query_flag("dry_run"))
         return Deleted(version=version)
 
 

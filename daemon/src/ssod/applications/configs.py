@@ -1,4 +1,4 @@
-"""Reads and changes the configurations of an application. A configuration is a named set of values.
+"""Reads the configurations of an application. A configuration is a named set of values.
 
 A cache keeps the encrypted values that this server has read (common/cache.py).
 """
@@ -6,19 +6,15 @@ A cache keeps the encrypted values that this server has read (common/cache.py).
 import hashlib
 from collections.abc import Callable, Container, Mapping
 from datetime import datetime
-from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Changes, Ciphertexts, diff_encrypted_fields, encrypt_fields
-from ssod.applications.encryption import EncryptionService
-from ssod.applications.repository import ApplicationRepository, require_declared_fields, require_expected_version
+from ssod.applications.config_repository import ConfigRepository
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
-from ssod.core.names import require_valid_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
@@ -74,7 +70,7 @@ class _CachedConfig(NamedTuple):
         return sum(map(len, self.record.envelopes.values()))
 
 
-def _format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
+def format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
     return ",".join(sorted({envelope[1:17].hex() for envelope in envelopes.values()}))
 
 
@@ -90,17 +86,15 @@ def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
 def _config_etag(application: Application, record: ConfigRecord, *, reveal: bool) -> str:
     """The ETag of an answer. It must not depend on the values, because a reader could use it to check a guessed value."""
     names = hashlib.sha256("\n".join(_masked_fields(application, record)).encode()).hexdigest()[:12]
-    # If a configuration is deleted and created again, its version is 1 again. So the ETag also contains the time of the last
-    # change.
+    # A restore of the database can bring back the number of a version. So the ETag also contains the time of the last change.
     microseconds = int(record.updated_at.timestamp() * 1_000_000)
     return f'"{record.version}-{microseconds:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
 class ConfigService(ServiceBase):
-    def __init__(self, context: ServiceContext, repository: ApplicationRepository, encryption: EncryptionService) -> None:
+    def __init__(self, context: ServiceContext, repository: ConfigRepository) -> None:
         super().__init__(context)
         self._repository = repository
-        self._encryption = encryption
         self._cache: Cache[_CachedConfig] = Cache(
             "config",
             context.feed,
@@ -197,7 +191,7 @@ class ConfigService(ServiceBase):
     ) -> DecryptedConfig:
         keyring = self._node.keyring_for_decryption()
         masked = _masked_fields(application, record)
-        key_ids = _format_envelope_key_ids(record.envelopes)
+        key_ids = format_envelope_key_ids(record.envelopes)
         permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
             field: keyring.decrypt(config_place(application.name, record.name, field), envelope).decode()
@@ -217,56 +211,3 @@ class ConfigService(ServiceBase):
         keyring = self._node.keyring_for_decryption()
         permit.audit(action, f"{application.name}/{name}/{field}", envelope[1:17].hex())
         return keyring.decrypt(config_place(application.name, name, field), envelope)
-
-    async def put(
-        self,
-        call: Call,
-        application_name: str,
-        name: str,
-        values: dict[str, str] | Ciphertexts,
-        if_version: int | None,
-        *,
-        dry_run: bool,
-    ) -> tuple[int, Changes]:
-        """Replace all values of a configuration. If the stored values are the same, nothing is stored. Returns the version and the
-        names of the changed fields.
-        """
-        application = await self._authorizer.load_application(application_name)
-        permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
-        require_valid_name("configuration", name)
-        subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
-        if isinstance(values, Ciphertexts):
-            values = values.decrypt(self._node.keyring_for_decryption(), place)
-        require_declared_fields(application, values)
-        before = await self._find_stored(application.name, name)
-        version = before.version if before else 0
-        require_expected_version(f"configuration {subject}", version, if_version)
-        changes = Changes(sorted(values), [], [])
-        if before is not None and before.envelopes:
-            keyring = self._node.keyring_for_decryption()
-            permit.audit("compare configuration", subject, _format_envelope_key_ids(before.envelopes))
-            changes = diff_encrypted_fields(keyring, place, before.envelopes, values)
-        if dry_run or (before is not None and before.rejected is None and not changes):
-            return version, changes
-
-        async def write(keyring: Keyring) -> int:
-            permit.audit("change configuration", subject, keyring.current.id.hex())
-            sealed = encrypt_fields(keyring, place, values, self._random)
-            record = ConfigRecord(application.name, name, version, self._node.clock.now().utc, sealed)
-            return await self._executor(self._repository.put_config, record, keyring.current.id, version)
-
-        return await self._encryption.write_with_current_keyring(write), changes
-
-    async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
-        application = await self._authorizer.load_application(application_name)
-        permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
-        if dry_run:
-            return (await self._executor(self._repository.get_config, application.name, name, to_replace=True)).version
-        permit.audit("delete configuration", f"{application.name}/{name}")
-        return await self._executor(self._repository.delete_config, application.name, name)
-
-    async def _find_stored(self, application: str, name: str) -> ConfigRecord | None:
-        try:
-            return await self._executor(self._repository.get_config, application, name, to_replace=True)
-        except ConfigNotFound:
-            return None

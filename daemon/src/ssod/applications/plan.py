@@ -13,7 +13,7 @@ _APPLICATION_DATA_NOUNS = ("configuration", "mapping", "unit credential")
 
 
 class ApplicationSpec(NamedTuple):
-    """The wanted state of an application. A property that is None, or a flag that is missing in `flags`, keeps its present value.
+    """The wanted state of an application. A property that is None, or missing in `flags` or `history`, keeps its present value.
     In a new application, it gets its default.
     """
 
@@ -26,6 +26,7 @@ class ApplicationSpec(NamedTuple):
     enabled: bool | None
     type: ApplicationType | None
     flags: dict[str, bool | int]
+    history: dict[str, int] = {}  # noqa: RUF012  never modified
 
     def apply_to(self, before: Application | None) -> Application:
         """The complete application: the wanted state, and `before` for everything else. Its version is the version of `before`, or
@@ -43,6 +44,8 @@ class ApplicationSpec(NamedTuple):
             base.version,
             base.type if self.type is None else self.type,
             msgspec.structs.replace(base.flags, **self.flags),
+            history=msgspec.structs.replace(base.history, **self.history),
+            created_at=base.created_at,
         )
 
 
@@ -61,7 +64,7 @@ def unusable_application_reasons(application: Application) -> list[str]:
 
 
 def plan_application_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
-    """Each item of the plan is a sentence. The data that `destroys` lists cannot be brought back."""
+    """Each item of the plan is a sentence. The data that `destroys` lists is then only in the history, if at all."""
     if before is None:
         state = "enabled" if desired.enabled else "disabled"
         return Plan(changes=[f"application {desired.name} of the type {desired.type} is created, {state}"], destroys=[])
@@ -82,6 +85,10 @@ def _describe_application_changes(before: Application, desired: Application) -> 
     ):
         changes += [f"{principal} is added to the {role}" for principal in sorted(set(new) - set(old))]
         changes += [f"{principal} is removed from the {role}" for principal in sorted(set(old) - set(new))]
+    if before.history != desired.history:
+        changes.append(
+            f"the history keeps {desired.history.versions} versions, and deleted entries for {desired.history.days} days"
+        )
     return changes + _describe_field_changes(before.fields, desired.fields) + _describe_flag_changes(before.flags, desired.flags)
 
 

@@ -1,4 +1,4 @@
-"""Reads and writes applications and their configurations in the SSO database. Values go in and out encrypted."""
+"""Reads and writes the definitions of applications in the SSO database."""
 
 from __future__ import annotations
 
@@ -6,42 +6,31 @@ from collections.abc import Collection, Iterable
 from typing import Any
 
 import msgspec
-from sqlalchemy import Connection, Table, delete, func, insert, select, update
+from sqlalchemy import Connection, Table, func, insert, select, update
 
-from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DeletionCursor, delete_marked_data_batch, has_more_data_rows_than
+from ssod.applications.batch_delete import (
+    DELETION_BATCH_ROWS,
+    DeletionCursor,
+    delete_data_at_once,
+    delete_data_batch,
+    exceeds_one_batch,
+)
+from ssod.core.crypto.old_version import VersionContent
+from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
-from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, read_applications
+from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, application_to_row, read_applications
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change, announce_changes
-from ssod.db.clock import as_utc
+from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Database, Repository
-from ssod.db.environment import read_environment
+from ssod.db.environment import lock_environment
+from ssod.db.history import EntryChange, HistoryWriter, write_action
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts, ConfigEntry, ConfigRecord
+from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.signer import RowSigner, signer_of
-from ssod.db.signing.tables import APPLICATIONS, CONFIGS, UNIT_GRANTS
-from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
+from ssod.db.signing.signer import signer_of
+from ssod.db.signing.tables import APPLICATIONS, UNIT_GRANTS
+from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
-
-
-def application_to_row(application: Application, version: int) -> dict[str, Any]:
-    return {
-        "name": application.name,
-        "description": application.description,
-        "contact": application.contact,
-        "enabled": application.enabled,
-        "administrators": list(application.administrators),
-        "users": list(application.users),
-        "fields": msgspec.to_builtins(application.fields),
-        "version": version,
-        "type": application.type,
-        "flags": msgspec.to_builtins(application.flags),
-    }
-
-
-def _update_application(connection: Connection, application: Application, old: Any) -> None:
-    signed = signer_of(connection).sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
-    connection.execute(update(t.application).where(t.application.c.name == application.name).values(signed))
 
 
 def _read_application_row(connection: Connection, name: str, *, lock: bool = False) -> Any:
@@ -57,24 +46,6 @@ def _require_application_row(connection: Connection, name: str) -> Any:
     if row is None:
         raise ApplicationNotFound(f"there is no application {name!r}")
     return row
-
-
-def _mark_data_for_deletion(connection: Connection, application: Application, old: Any, deleting: Collection[str]) -> None:
-    """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
-    fields = [
-        msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
-        for field in application.fields
-    ]
-    grants = t.unit_credential.c.application == application.name
-    if ALL_DATA_MARKER in deleting:
-        fields.append(Field(DELETING_FIELD_PREFIX))
-    else:
-        grants &= t.unit_credential.c.field.in_(deleting)
-    delete_signed_rows(connection, UNIT_GRANTS, grants)
-    _update_application(connection, application._replace(fields=tuple(fields)), old)
-    announce_changes(
-        connection, *(Change(kind, application.name) for kind in APPLICATION_CHANGE_KINDS), Change("application", application.name)
-    )
 
 
 def read_live_application(connection: Connection, name: str) -> Application:
@@ -98,7 +69,7 @@ def lock_and_require_current_key(connection: Connection, key_id: bytes | None) -
     """Lock the environment. Raises StaleMasterSecret if the values to write were encrypted with a secret that is no longer the
     current one. `key_id` is that secret, or None if there are no values.
     """
-    current = read_environment(connection, lock=True).current_key_id
+    current = lock_environment(connection)
     if key_id is not None and current != key_id:
         raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
 
@@ -140,27 +111,11 @@ def _count_application_data(connection: Connection, name: str, fields: Iterable[
     )
 
 
-def _delete_application_data(connection: Connection, name: str) -> None:
-    for table in (t.config_value, t.config, t.mapping_value, t.mapping):
-        connection.execute(delete(table).where(table.c.application == name))
-    delete_signed_rows(connection, UNIT_GRANTS, t.unit_credential.c.application == name)
-    announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
-
-
-def _delete_field_values(connection: Connection, name: str, fields: list[str]) -> None:
-    """Delete the values of these fields. Each configuration or mapping that loses a value gets a new version, so that servers read
-    it again.
-    """
-    for table, values, key in ((t.config, t.config_value, "name"), (t.mapping, t.mapping_value, "principal")):
-        affected = (values.c.application == name) & values.c.field.in_(fields)
-        connection.execute(
-            update(table)
-            .where(table.c.application == name, table.c[key].in_(select(values.c[key]).where(affected)))
-            .values(version=table.c.version + 1)
+def _require_expected_usage(connection: Connection, name: str, deleting: set[str], expected: ApplicationUsage | None) -> None:
+    if expected is not None and _count_application_data(connection, name, sorted(deleting - {ALL_DATA_MARKER})) != expected:
+        raise VersionConflict(
+            f"the data of application {name} was changed meanwhile", next_step="look at the plan again and repeat the change"
         )
-        connection.execute(delete(values).where(affected))
-    delete_signed_rows(connection, UNIT_GRANTS, t.unit_credential.c.application == name, t.unit_credential.c.field.in_(fields))
-    announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
 
 
 def require_declared_fields(application: Application, fields: Iterable[str]) -> None:
@@ -181,11 +136,70 @@ def require_config_store(application: Application) -> None:
         )
 
 
-def _config_not_found_error(application: str, name: str) -> ConfigNotFound:
-    return ConfigNotFound(
-        f"application {application} has no configuration {name!r}",
-        next_step=f"list those that exist with `ssoctl config list {application}`",
+def _delete_grants(connection: Connection, application: str, deleting: Collection[str]) -> list[tuple[str, str, str, str]]:
+    """Delete the grants of the data in `deleting`. Returns those that counted."""
+    if not deleting:
+        return []
+    signer, grants = signer_of(connection), t.unit_credential.c.application == application
+    if ALL_DATA_MARKER not in deleting:
+        grants &= t.unit_credential.c.field.in_(deleting)
+    rows = connection.execute(select(t.unit_credential).where(grants)).all()
+    valid = [(r.unit, r.credential, r.config, r.field) for r in rows if signer.check(UNIT_GRANTS, r._mapping).grants]
+    delete_signed_rows(connection, UNIT_GRANTS, grants)
+    announce_changes(connection, *(Change(kind, application) for kind in APPLICATION_CHANGE_KINDS))
+    return valid
+
+
+def _record_replacement(history: HistoryWriter, change: EntryChange, deleting: Collection[str]) -> int:
+    """Keep the present definition, together with the grants that it loses. Returns the new version."""
+    before, grants = history.application, _delete_grants(history.connection, history.application.name, deleting)
+    content = VersionContent(before.type, before.created_at, attributes=application_to_row(before, before.version), grants=grants)
+    (version,) = history.record(
+        "application", [change._replace(current=before.version, content=None if before.rejected else content)]
     )
+    return version
+
+
+def _update_application(connection: Connection, application: Application, old: Any) -> None:
+    signed = signer_of(connection).sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
+    connection.execute(update(t.application).where(t.application.c.name == application.name).values(signed))
+    announce_changes(connection, Change("application", application.name))
+
+
+def _mark_data_for_deletion(connection: Connection, application: Application, old: Any, deleting: Collection[str]) -> None:
+    """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
+    fields = [
+        msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
+        for field in application.fields
+    ]
+    if ALL_DATA_MARKER in deleting:
+        fields.append(Field(DELETING_FIELD_PREFIX))
+    _update_application(connection, application._replace(fields=tuple(fields)), old)
+
+
+def insert_application(
+    connection: Connection, application: Application, author: Author, change: EntryChange | None = None
+) -> Application:
+    """Create an application, and return it as stored. With `change`, it is a deleted one that comes back."""
+    signer, name = signer_of(connection), application.name
+    if change is None:
+        has_history = connection.scalar(select(t.history.c.version).filter_by(application=name).limit(1)) is not None
+        is_reused = has_history or signer.was_deleted(APPLICATIONS.row_id({"name": name}))
+        application = application._replace(created_at=read_database_microseconds(connection) if is_reused else 0)
+    (version,) = HistoryWriter(connection, application, author).record("application", [change or EntryChange(name, "create")])
+    connection.execute(insert(t.application).values(signer.sign(APPLICATIONS, application_to_row(application, version))))
+    announce_changes(connection, Change("application", name))
+    return application._replace(version=version)
+
+
+def changed_properties(before: Application | None, after: Application) -> list[str]:
+    names = ("description", "contact", "enabled", "type", "administrators", "users", "fields", "flags", "history")
+    return [name for name in names if before is not None and getattr(before, name) != getattr(after, name)]
+
+
+def _is_recorded_as_deleted(connection: Connection, name: str) -> bool:
+    newest = select(t.history.c.action).filter_by(application=name, kind="application", name=name)
+    return connection.scalar(newest.order_by(t.history.c.version.desc(), t.history.c.at.desc()).limit(1)) == "delete"
 
 
 class ApplicationRepository(Repository):
@@ -206,11 +220,22 @@ class ApplicationRepository(Repository):
         with self._database.read_only_connection() as connection:
             return _count_application_data(connection, name, fields)
 
+    def has_old_values(self, name: str) -> bool:
+        old = select(t.old_version.c.version).filter_by(application=name).where(t.old_version.c.kind > "application")
+        return bool(self._database.fetch_all(old.limit(1)))
+
     def put(
-        self, desired: Application, if_version: int | None, expected: ApplicationUsage | None = None, cleared: Collection[str] = ()
+        self,
+        desired: Application,
+        if_version: int | None,
+        expected: ApplicationUsage | None = None,
+        cleared: Collection[str] = (),
+        *,
+        author: Author = UNKNOWN_AUTHOR,
+        restored: int | None = None,
     ) -> Application:
-        """Create or replace an application. If the stored application is the same already, change nothing. `wanted.version` is
-        ignored.
+        """Create or replace an application. If the stored application is the same already, change nothing. `desired.version` is
+        ignored. `restored` is the old version that `desired` comes from.
 
         This deletes the data that the new application cannot have: the values of removed fields, or all data if the type changes.
         `expected` is how much of this data there was when the caller planned the change. If the amount is different now, raises
@@ -218,157 +243,74 @@ class ApplicationRepository(Repository):
 
         If there is much data to delete, `put` only marks it, changes nothing else, and returns the application, whose `deleting`
         names the marked data. The caller must then delete this data with `delete_batch`, and call `put` again with these names in
-        `cleared`.
+        `cleared`, and with the returned version.
         """
         with index_scan_transaction(self._database) as connection:
-            read_environment(connection, lock=True)  # `put_config` locks this too, so no value is added meanwhile
+            lock_environment(connection)  # every write of a value locks this too, so none is added meanwhile
             signer_of(connection).require_keyring()
             row = _read_application_row(connection, desired.name, lock=True)
-            found = 0 if row is None else row.version
-            require_expected_version(f"application {desired.name}", found, if_version)
-            before = None if row is None else application_from_row(connection, row)
-            if before is not None and before._replace(version=0) == desired._replace(version=0):
-                return before
-            deleting = _fields_to_delete(before, desired) if before else set()
-            if before is not None and not deleting <= set(cleared) & set(before.deleting):
-                if has_more_data_rows_than(connection, desired.name, self._batch_size):
-                    _mark_data_for_deletion(connection, before, row, deleting)
-                    return before._replace(deleting=tuple(sorted(deleting)))
-                self._delete_obsolete_data(connection, before, deleting, expected)
+            require_expected_version(f"application {desired.name}", 0 if row is None else row.version, if_version)
             if row is None:
-                signed = signer_of(connection).sign(APPLICATIONS, application_to_row(desired, 1))
-                connection.execute(insert(t.application).values(signed))
-            else:
-                _update_application(connection, desired._replace(version=found + 1), row)
-            announce_changes(connection, Change("application", desired.name))
-            return desired._replace(version=found + 1)
+                undelete = EntryChange(desired.name, "undelete", restored=restored) if restored else None
+                return insert_application(connection, desired, author, undelete)
+            before = application_from_row(connection, row)
+            if before._replace(version=0) == desired._replace(version=0):
+                return before
+            history, deleting = HistoryWriter(connection, before, author), _fields_to_delete(before, desired)
+            has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
+            if has_data_to_delete and exceeds_one_batch(connection, desired.name, self._batch_size):
+                if deleting != set(before.deleting):
+                    version = _record_replacement(history, EntryChange(desired.name, "change", fields=["data"]), deleting)
+                    before = before._replace(version=version)
+                    _mark_data_for_deletion(connection, before, row, deleting)
+                return before._replace(deleting=tuple(sorted(deleting)))
+            if has_data_to_delete and not before.deleting:
+                _require_expected_usage(connection, before.name, deleting, expected)
+            change = EntryChange(desired.name, write_action(row.version, restored), fields=changed_properties(before, desired))
+            desired = desired._replace(version=_record_replacement(history, change._replace(restored=restored), deleting))
+            if has_data_to_delete:
+                delete_data_at_once(history, deleting, self._batch_size)
+            if before.rejected in {"unsigned", "altered"} and not restored:  # the row may claim to be an earlier application
+                desired = desired._replace(created_at=read_database_microseconds(connection))
+            _update_application(connection, desired, row)
+            return desired
 
-    @staticmethod
-    def _delete_obsolete_data(
-        connection: Connection, before: Application, deleting: set[str], expected: ApplicationUsage | None
-    ) -> None:
-        removed = sorted(deleting - {ALL_DATA_MARKER})
-        if expected is not None and not before.deleting and _count_application_data(connection, before.name, removed) != expected:
-            raise VersionConflict(
-                f"the data of application {before.name} was changed meanwhile",
-                next_step="look at the plan again and repeat the change",
-            )
-        if ALL_DATA_MARKER in deleting:
-            _delete_application_data(connection, before.name)
-        else:
-            _delete_field_values(connection, before.name, removed)
-
-    def delete_batch(self, name: str, after: DeletionCursor) -> DeletionCursor | None:
+    def delete_batch(self, name: str, after: DeletionCursor, author: Author = UNKNOWN_AUTHOR) -> DeletionCursor | None:
         """Delete the next part of the data that is marked for deletion. Returns the value of `after` for the next call, or None
         when all of the data is deleted.
         """
         with index_scan_transaction(self._database) as connection:
+            if not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
+                lock_environment(connection)  # others still write to the fields that stay
             # Lock the row. Otherwise, another server could finish the deletion and add new data, which would be deleted here.
             row = _read_application_row(connection, name, lock=True)
             application = None if row is None else application_from_row(connection, row)
             if application is None or not application.deleting:
                 return None
-            return delete_marked_data_batch(connection, application, after, self._batch_size)
+            return delete_data_batch(HistoryWriter(connection, application, author), application.deleting, after, self._batch_size)
 
-    def delete(self, name: str, *, with_data: bool, resume: bool = False) -> bool:
+    def delete(self, name: str, *, with_data: bool, resume: bool = False, author: Author = UNKNOWN_AUTHOR) -> bool:
         """Delete an application with its data, and return True. If there is much data, only mark it, and return False. The caller
         must then delete the marked data with `delete_batch`, and call `delete` again with `resume`.
 
         Raises ApplicationNotFound, and ApplicationInUse if there is data and `with_data` is False.
         """
         with index_scan_transaction(self._database) as connection:
-            read_environment(connection, lock=True)  # `put_config` locks this too, so no configuration is added meanwhile
+            lock_environment(connection)  # every write of a value locks this too, so none is added meanwhile
             if resume and not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             row = _require_application_row(connection, name)
             application = application_from_row(connection, row)
             if not with_data:
                 require_empty_application(name, _count_application_data(connection, name, ()).all)
-            if has_more_data_rows_than(connection, name, self._batch_size):
+            history = HistoryWriter(connection, application, author)
+            if not (ALL_DATA_MARKER in application.deleting and _is_recorded_as_deleted(connection, name)):
+                _record_replacement(history, EntryChange(name, "delete"), {ALL_DATA_MARKER})
+            if exceeds_one_batch(connection, name, self._batch_size):
                 _mark_data_for_deletion(connection, application, row, {ALL_DATA_MARKER})
                 return False
-            _delete_application_data(connection, name)
+            delete_data_at_once(history, {ALL_DATA_MARKER}, self._batch_size)
+            _delete_grants(connection, name, {ALL_DATA_MARKER})
             delete_signed_rows(connection, APPLICATIONS, t.application.c.name == name)
             announce_changes(connection, Change("application", name))
             return True
-
-    def list_configs(self, application: str) -> list[ConfigEntry]:
-        with self._database.read_only_connection() as connection:
-            fields: dict[str, list[str]] = {}
-            for name, field in connection.execute(
-                select(t.config_value.c.name, t.config_value.c.field)
-                .where(t.config_value.c.application == application)
-                .order_by(t.config_value.c.field)
-            ):
-                fields.setdefault(name, []).append(field)
-            rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
-            return [ConfigEntry(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ()))) for r in rows]
-
-    def get_config(self, application: str, name: str, *, to_replace: bool = False) -> ConfigRecord:
-        """Read a configuration with its values, with a single request to the database. Raises ConfigNotFound, and the errors of
-        `RowSigner.require`. With `to_replace`, it returns a rejected configuration as such.
-        """
-        config, value, signer = t.config.c, t.config_value.c, RowSigner(self._database.rights)
-        rows = self._database.fetch_all(
-            select(t.config, value.field, value.envelope)
-            .join_from(t.config, t.config_value, isouter=True)
-            .where(config.application == application, config.name == name)
-        )
-        if not rows:
-            raise _config_not_found_error(application, name)
-        envelopes = {row.field: row.envelope for row in rows if row.field is not None}
-        record = ConfigRecord(application, name, rows[0].version, as_utc(rows[0].updated_at), envelopes)
-        if not to_replace:
-            signer.require(CONFIGS, rows[0]._mapping, envelopes)
-        elif cause := signer.check_to_replace(CONFIGS, rows[0]._mapping, envelopes):
-            return record._replace(envelopes={}, rejected=cause)
-        return record
-
-    def put_config(self, desired: ConfigRecord, key_id: bytes, if_version: int) -> int:
-        """Store a configuration whose values were encrypted with the secret `key_id`, and return its new version.
-
-        The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
-
-        Raises StaleMasterSecret if the secret is not the current one, VersionConflict if the stored version is not `if_version`,
-        and InvalidValue if the application cannot have these values.
-        """
-        with self._database.transaction() as connection:
-            lock_and_require_current_key(connection, key_id)
-            application = read_live_application(connection, desired.application)
-            require_config_store(application)
-            require_declared_fields(application, desired.envelopes)
-            condition = (t.config.c.application == desired.application) & (t.config.c.name == desired.name)
-            row = connection.execute(select(t.config).where(condition).with_for_update()).one_or_none()
-            found = 0 if row is None else row.version
-            require_expected_version(f"configuration {desired.application}/{desired.name}", found, if_version)
-            key = {"application": desired.application, "name": desired.name}
-            new = key | {"version": found + 1, "updated_at": desired.updated_at}
-            signed = signer_of(connection).sign(CONFIGS, new, row._mapping if row is not None else None, desired.envelopes)
-            connection.execute((insert(t.config) if row is None else update(t.config).where(condition)).values(signed))
-            connection.execute(
-                delete(t.config_value).where(
-                    t.config_value.c.application == desired.application, t.config_value.c.name == desired.name
-                )
-            )
-            if desired.envelopes:
-                connection.execute(
-                    insert(t.config_value),
-                    [key | {"field": f, "key_id": key_id, "envelope": e} for f, e in desired.envelopes.items()],
-                )
-            announce_changes(connection, Change("config", desired.application, desired.name))
-            return found + 1
-
-    def delete_config(self, application: str, name: str) -> int:
-        """Delete a configuration, and return its version. Raises ConfigNotFound."""
-        with self._database.transaction() as connection:
-            condition = (t.config.c.application == application) & (t.config.c.name == name)
-            row = connection.execute(select(t.config).where(condition).with_for_update()).one_or_none()
-            if row is None:
-                raise _config_not_found_error(application, name)
-            connection.execute(
-                delete(t.config_value).where(t.config_value.c.application == application, t.config_value.c.name == name)
-            )
-            connection.execute(delete(t.config).where(condition))
-            signer_of(connection).delete(CONFIGS, row._mapping)
-            announce_changes(connection, Change("config", application, name))
-            return int(row.version)

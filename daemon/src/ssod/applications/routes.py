@@ -1,5 +1,7 @@
 """Routes for applications."""
 
+from typing import Any
+
 import msgspec
 
 from ssod.api.app import Request
@@ -51,7 +53,6 @@ class ApplicationRoutes(RouteGroup):
         problems=(VersionConflict, WouldLoseData, ApplicationIncomplete, InvalidValue),
     )
     async def put_application(self, request: Request, body: ApplicationBody) -> schemas.ApplicationWritten:
-        flags = {name: value for name, value in msgspec.structs.asdict(body.flags).items() if value is not None}
         application, plan = await self._applications.put(
             request.call,
             ApplicationSpec(
@@ -63,7 +64,8 @@ class ApplicationRoutes(RouteGroup):
                 tuple(body.fields),
                 body.enabled,
                 body.type,
-                flags,
+                _given_members(body.flags),
+                _given_members(body.history),
             ),
             body.if_version,
             accept_loss=body.data_loss == "accept",
@@ -86,6 +88,10 @@ class ApplicationRoutes(RouteGroup):
         return schemas.ApplicationDeleted(destroys=destroys)
 
 
+def _given_members(body: msgspec.Struct) -> dict[str, Any]:
+    return {name: value for name, value in msgspec.structs.asdict(body).items() if value is not None}
+
+
 def _application_answer(application: Application) -> schemas.Application:
     return schemas.Application(
         name=application.name,
@@ -98,4 +104,5 @@ def _application_answer(application: Application) -> schemas.Application:
         version=application.version,
         type=application.type,
         flags=application.flags,
+        history=application.history,
     )

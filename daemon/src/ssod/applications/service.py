@@ -1,9 +1,19 @@
 """Creates, changes and deletes applications: their type, their fields, and who may use them."""
 
+from functools import partial
+
+from ssod.access.authorizer import Permit
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.plan import ApplicationSpec, describe_data_deletions, plan_application_change, unusable_application_reasons
-from ssod.applications.repository import ApplicationRepository, removed_fields, require_empty_application, require_expected_version
+from ssod.applications.repository import (
+    ApplicationRepository,
+    changed_properties,
+    removed_fields,
+    require_empty_application,
+    require_expected_version,
+)
 from ssod.common.ports import Call
+from ssod.common.replanner import Replanner
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import require_valid_name
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
@@ -16,6 +26,7 @@ class ApplicationService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: ApplicationRepository) -> None:
         super().__init__(context)
         self._repository = repository
+        self._replanner = Replanner()
 
     async def list_visible(self, caller: Caller) -> list[Application]:
         await self._authorizer.reload([])
@@ -36,51 +47,86 @@ class ApplicationService(ServiceBase):
         Raises WouldLoseData if the change would destroy stored data and `accept_loss` is False. Also raises InvalidValue,
         ApplicationIncomplete and VersionConflict.
         """
-        before = await self._find(spec.name)
+        attempt = partial(self._put_spec, call, spec, if_version, accept_loss=accept_loss, dry_run=dry_run)
+        return await (self._replanner.run(attempt) if if_version is None else attempt())
+
+    async def _put_spec(
+        self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
+    ) -> tuple[Application, Plan]:
+        before = await self.find(spec.name)
         after = spec.apply_to(before)
-        # Administrators of an application can change its users, but not its other properties.
-        only_users = before is not None and before._replace(users=after.users, deleting=()) == after
-        right = "change application users" if only_users else "change application"
-        permit = self._authorizer.authorize(call, right, before, audit="later")
-        version = before.version if before else 0
-        require_expected_version(f"application {after.name}", version, if_version)
-        self._validate(after)
+        permit, right = self._authorize_change(call, before, after)
+        require_expected_version(f"application {after.name}", before.version if before else 0, if_version)
         # Only this type gives more than the others: the credentials of a host to all users on it.
         if before is not None and before.rejected and spec.type is None and before.type is ApplicationType.HOST_GROUP:
             raise InvalidValue(
                 f"the stored row of application {after.name} is rejected, so its type {before.type} may be forged",
                 next_step="name the type that the application must have",
             )
+        self._validate(after)
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
+        usage, plan = await self._plan(before, after, accept_loss=accept_loss)
+        if dry_run or not plan.changes:
+            return after, plan
+        permit.audit(right, after.name)
+        return await self._store(permit, before, after, usage), plan
+
+    async def restore(self, call: Call, before: Application | None, old: Application, *, dry_run: bool) -> Plan:
+        """Make an old version of the definition the current one. Raises WouldLoseData if the history could not undo this."""
+        after = old._replace(version=before.version if before else 0)
+        permit, right = self._authorize_change(call, before, after)
+        is_undoable = before is None or (before.history.versions > 1 and before.history.days > 0)
+        usage, plan = await self._plan(before, after, accept_loss=is_undoable)
+        if plan.changes and not dry_run:
+            permit.audit(right, after.name)
+            await self._store(permit, before, after, usage, old.version)
+        return plan
+
+    def _authorize_change(self, call: Call, before: Application | None, after: Application) -> tuple[Permit, str]:
+        # Administrators of an application can change its users, but not its other properties.
+        only_users = before is not None and before._replace(users=after.users, deleting=()) == after
+        right = "change application users" if only_users else "change application"
+        return self._authorizer.authorize(call, right, before, audit="later"), right
+
+    async def _plan(self, before: Application | None, after: Application, *, accept_loss: bool) -> tuple[ApplicationUsage, Plan]:
         usage = await self._count_affected_data(before, after)
         plan = plan_application_change(before, after, usage)
+        is_lowered = before is not None and after.history.at_least(before.history) != after.history
+        if is_lowered and await self._executor(self._repository.has_old_values, after.name):
+            plan.destroys.append("old versions beyond the new limits of the history are removed")
         if plan.destroys and not accept_loss:
             raise WouldLoseData(
                 f"stored data of application {after.name} would be lost by this change",
                 next_step="keep it as it is, or say data_loss: accept",
                 conditions=plan.destroys,
             )
-        if dry_run or not plan.changes:
-            return after, plan
-        permit.audit(right, after.name)
-        application = await self._executor(self._repository.put, after, version, usage)
-        while application.deleting:
-            await self._delete_marked_data(after.name)
-            application = await self._executor(self._repository.put, after, version, cleared=application.deleting)
-        await self._authorizer.reload([after.name])
-        return application, plan
+        if before is not None and plan.destroys:
+            self._require_keyring_for_history(before)
+        return usage, plan
 
-    async def _delete_marked_data(self, name: str) -> None:
+    async def _store(
+        self, permit: Permit, before: Application | None, after: Application, usage: ApplicationUsage, restored: int | None = None
+    ) -> Application:
+        put = partial(self._repository.put, after, author=self._author(permit), restored=restored)
+        application = await self._executor(put, after.version, usage)
+        while application.deleting:
+            await self._delete_marked_data(permit, after.name)
+            application = await self._executor(put, application.version, cleared=application.deleting)
+        permit.audit_new_version(after.name, application.version, changed_properties(before, after))
+        await self._authorizer.reload([after.name])
+        return application
+
+    async def _delete_marked_data(self, permit: Permit, name: str) -> None:
         """Delete the data of this application that is marked for deletion. Nobody can read marked data. If the deletion is
         interrupted, the next request to change or delete the application continues it.
         """
         await self._authorizer.reload([name])
         cursor: DeletionCursor | None = DELETION_START_CURSOR
         while cursor is not None:
-            cursor = await self._executor(self._repository.delete_batch, name, cursor)
+            cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit))
 
-    async def _find(self, name: str) -> Application | None:
+    async def find(self, name: str) -> Application | None:
         try:
             return await self._executor(self._repository.get, name)
         except ApplicationNotFound:
@@ -115,17 +161,18 @@ class ApplicationService(ServiceBase):
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        permit = self._authorizer.authorize(
-            call, "change application", await self._executor(self._repository.get, name), audit="later"
-        )
+        application = await self._executor(self._repository.get, name)
+        permit = self._authorizer.authorize(call, "change application", application, audit="later")
+        author = self._author(permit)
+        self._require_keyring_for_history(application)
         counts = (await self._executor(self._repository.count_data, name)).all
         if not with_data:
             require_empty_application(name, counts)
         if not dry_run:
             permit.audit("delete application", name)
-            gone = await self._executor(self._repository.delete, name, with_data=with_data)
+            gone = await self._executor(self._repository.delete, name, with_data=with_data, author=author)
             while not gone:
-                await self._delete_marked_data(name)
-                gone = await self._executor(self._repository.delete, name, with_data=True, resume=True)
+                await self._delete_marked_data(permit, name)
+                gone = await self._executor(self._repository.delete, name, with_data=True, resume=True, author=author)
             await self._authorizer.reload([name])
         return describe_data_deletions(counts)

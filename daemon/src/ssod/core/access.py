@@ -44,6 +44,8 @@ ROLES_BY_RIGHT: dict[str, frozenset[Role]] = {
     "read configuration": _APP_USER_OR_HIGHER,
     "reveal configuration": _APP_USER_OR_HIGHER,
     "change configuration": _APP_ADMIN_OR_HIGHER,
+    "read history": _APP_ADMIN_OR_HIGHER | _AUDITOR_ROLES,
+    "read old versions": _APP_ADMIN_OR_HIGHER,
     "read application": _APP_USER_OR_HIGHER | _AUDITOR_ROLES,
     "change application": _AFFILIATE_ADMIN_OR_HIGHER,
     "change application users": _APP_ADMIN_OR_HIGHER,

@@ -42,6 +42,7 @@ RIGHTS_CHECK_INTERVAL = 15.0
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
     ha, auto_takeover, rights = server.context.ha, server.services.auto_takeover, server.services.rights_monitor
+    expiry = server.services.history_expiry
 
     async def checkpoint_audit_log() -> None:
         await resources.checkpoint_audit_log()
@@ -60,6 +61,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
     yield repeat_every(RIGHTS_CHECK_INTERVAL, rights.check_in_background)
+    yield repeat_every(lambda: expiry.pause, expiry.expire_batch)
     yield repeat_forever(rights.handle_news)
     yield repeat_forever(rights.follow_changes)
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)

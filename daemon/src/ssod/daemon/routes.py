@@ -17,6 +17,7 @@ from ssod.failover.keyring_routes import PeerKeyringRoutes
 from ssod.failover.rollback_routes import RollbackRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
+from ssod.history.routes import HistoryRoutes
 from ssod.mappings.routes import MappingRoutes
 from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
@@ -57,11 +58,12 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *page,
         *EncryptionRoutes(context, services.encryption).routes(),
         *ApplicationRoutes(services.applications).routes(),
-        *ConfigRoutes(context, services.configs).routes(),
+        *ConfigRoutes(context, services.configs, services.config_writer).routes(),
         *RoleRoutes(services.roles, services.sso).routes(),
         *RightsRoutes(services.adoption).routes(),
         *UnitCredentialRoutes(services.unit_credentials).routes(),
         *MappingRoutes(services.mappings, services.credentials, services.tickets).routes(),
+        *HistoryRoutes(services.history, services.application_rollback).routes(),
         *WatchRoutes(context).routes(),
         *ExportRoutes(services.exporter, services.importer).routes(),
         *SecretRoutes(context, services.secret).routes(),
@@ -77,7 +79,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
     ]
     openbao = [
         *OpenBaoSystemRoutes(context).routes(),
-        *OpenBaoKvRoutes(services.configs).routes(),
+        *OpenBaoKvRoutes(services.configs, services.config_writer).routes(),
         *OpenBaoKvMetadataRoutes(services.applications, services.configs).routes(),
         *OpenBaoTransitRoutes(context, services.encryption).routes(),
     ]

@@ -6,6 +6,8 @@ from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.access.roles import RoleService
 from ssod.access.sso_switch import SsoSwitch
+from ssod.applications.config_repository import ConfigRepository
+from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigService
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository
@@ -23,6 +25,12 @@ from ssod.failover.pauses import TakeoverService
 from ssod.failover.repository import TakeoverRepository
 from ssod.failover.rollback_repair import RollbackRepairService
 from ssod.failover.rollback_repository import RollbackRepairRepository
+from ssod.history.application_rollback import ApplicationRollback
+from ssod.history.expiry import ExpiryRepository, HistoryExpiry
+from ssod.history.repository import HistoryRepository
+from ssod.history.restore_repository import RestoreRepository
+from ssod.history.restorer import Restorer
+from ssod.history.service import HistoryService
 from ssod.mappings.credentials import CredentialService
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingService
@@ -68,11 +76,17 @@ class Services:
 
         self.encryption = EncryptionService(context, self.metrics.count_crypto_operations)
         self.applications = ApplicationService(context, applications)
-        self.configs = ConfigService(context, applications, self.encryption)
-        self.unit_credentials = UnitCredentialService(context, UnitCredentialRepository(database), self.configs)
+        configs, grants = ConfigRepository(database), UnitCredentialRepository(database)
+        self.configs, self.config_writer = ConfigService(context, configs), ConfigWriter(context, configs, self.encryption)
+        self.unit_credentials = UnitCredentialService(context, grants, self.configs)
         self.mappings = MappingService(context, mappings, self.encryption)
         self.credentials = CredentialService(context, mappings)
         self.tickets = TicketService(context, TicketRepository(database), self.credentials)
+        restores = RestoreRepository(database)
+        restorer = Restorer(context, restores, self.encryption)
+        self.history = HistoryService(context, HistoryRepository(database), restorer)
+        self.application_rollback = ApplicationRollback(context, restores, restorer, self.applications, grants)
+        self.history_expiry = HistoryExpiry(context, ExpiryRepository(database))
         self.exporter = StoreExporter(context, ExportRepository(database), environment)
         self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 

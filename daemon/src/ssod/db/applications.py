@@ -6,11 +6,12 @@ from typing import Any
 import msgspec
 from sqlalchemy import Connection, select
 
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits
 from ssod.core.rights import Verdict, row_right
 from ssod.db import schema as t
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import APPLICATIONS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, detail_right
+from ssod.db.signing.tables import APPLICATIONS, HISTORY_COLUMNS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, detail_right
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
@@ -18,7 +19,7 @@ from ssod.schemas.applications import ApplicationType, Field, Flags
 DELETING_FIELD_PREFIX = "-"
 
 
-def _parse_application(row: Columns) -> Application:
+def parse_application(row: Columns) -> Application:
     fields = msgspec.convert(row["fields"], tuple[Field, ...])
     deleting = tuple(
         field.name.removeprefix(DELETING_FIELD_PREFIX) for field in fields if field.name.startswith(DELETING_FIELD_PREFIX)
@@ -36,14 +37,37 @@ def _parse_application(row: Columns) -> Application:
         ApplicationType(row["type"]),
         msgspec.convert(row["flags"], Flags),
         deleting,
+        history=HistoryLimits(
+            **{name: limit for name in ("versions", "days") if (limit := row.get(f"history_{name}")) is not None}
+        ),
+        created_at=row.get("created_at") or 0,
     )
+
+
+def application_to_row(application: Application, version: int) -> dict[str, Any]:
+    has_own_limits = application.history != DEFAULT_HISTORY_LIMITS
+    return {
+        "name": application.name,
+        "description": application.description,
+        "contact": application.contact,
+        "enabled": application.enabled,
+        "administrators": list(application.administrators),
+        "users": list(application.users),
+        "fields": msgspec.to_builtins(application.fields),
+        "version": version,
+        "type": application.type,
+        "flags": msgspec.to_builtins(application.flags),
+        "history_versions": application.history.versions if has_own_limits else None,
+        "history_days": application.history.days if has_own_limits else None,
+        "created_at": application.created_at or None,
+    }
 
 
 def is_well_formed_application(row: Columns) -> bool:
     """A row that no server has written may have any JSON."""
     try:
         msgspec.convert([row[column] for column in PRINCIPAL_COLUMNS], list[list[str]])
-        msgspec.json.encode(_parse_application(row))
+        msgspec.json.encode(parse_application(row))
     except (msgspec.ValidationError, ValueError):
         return False
     return True
@@ -69,18 +93,18 @@ def without_withdrawn_rights(row: Columns, withdrawn: frozenset[str]) -> dict[st
 
 def _application_without_rights(row: Columns) -> Application:
     """Keep the fields and the type, so that an administrator can write the application again without losing its data."""
-    harmless = {**row, "enabled": False, "administrators": [], "users": [], "flags": {}}
+    harmless = {**row, "enabled": False, "administrators": [], "users": [], "flags": {}} | dict.fromkeys(HISTORY_COLUMNS)
     if not is_well_formed_application(harmless):
         harmless |= {"fields": [], "type": ApplicationType.CONFIG_STORE}
-    application = _parse_application(harmless)
+    application = parse_application(harmless)
     return application._replace(fields=tuple(msgspec.structs.replace(each, masked=True) for each in application.fields))
 
 
 def _application_from_verdict(row: Columns, verdict: Verdict) -> Application:
     if verdict.grants:
-        return _parse_application(row)
+        return parse_application(row)
     remaining = without_withdrawn_rights(row, verdict.withdrawn) if verdict.withdrawn else None
-    return (_parse_application(remaining) if remaining else _application_without_rights(row))._replace(rejected=verdict.cause)
+    return (parse_application(remaining) if remaining else _application_without_rights(row))._replace(rejected=verdict.cause)
 
 
 def application_from_row(connection: Connection, row: Any) -> Application:

@@ -1,9 +1,12 @@
 """Reads the database's clock. All servers use this clock for times that they compare, because their own clocks may differ."""
 
-from datetime import UTC, datetime
+import time
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Double, literal_column, select
+from sqlalchemy import ColumnElement, Connection, Double, literal_column
+
+_EPOCH, _MICROSECOND = datetime.fromtimestamp(0, UTC), timedelta(microseconds=1)
 
 # The present time in seconds since 1970, for each kind of database.
 SQL_NOW_SECONDS = {
@@ -19,7 +22,20 @@ SQL_NOW_TIMESTAMP: dict[str, ColumnElement[Any]] = {
 
 
 def read_database_clock(connection: Connection) -> float:
-    return float(connection.execute(select(SQL_NOW_SECONDS[connection.dialect.name])).scalar_one())
+    return float(connection.exec_driver_sql(f"SELECT {SQL_NOW_SECONDS[connection.dialect.name].name}").scalar_one())
+
+
+def read_database_microseconds(connection: Connection) -> int:
+    # SQLite runs on this host, and its own clock has only milliseconds.
+    return time.time_ns() // 1000 if connection.dialect.name == "sqlite" else int(read_database_clock(connection) * 1_000_000)
+
+
+def to_microseconds(moment: datetime) -> int:
+    return (moment - _EPOCH) // _MICROSECOND
+
+
+def from_microseconds(microseconds: int) -> datetime:
+    return _EPOCH + microseconds * _MICROSECOND
 
 
 def cap_at_database_time(connection: Connection, now: datetime) -> datetime:

@@ -283,7 +283,7 @@ def create_database_engine(
         # Switch off the driver's own transactions, because they begin too late. `_begin` sends `BEGIN` instead.
         connection.isolation_level = None
         _enable_wal(connection)
-        for pragma in ("synchronous=FULL", "foreign_keys=ON"):
+        for pragma in ("synchronous=FULL", "foreign_keys=ON", "secure_delete=ON"):
             connection.execute(f"PRAGMA {pragma}")
 
     @event.listens_for(engine, "begin")

@@ -7,11 +7,13 @@ they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
 
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
+from functools import cache
 from typing import Any
 
 from sqlalchemy import (
     ColumnElement,
     Connection,
+    Select,
     String,
     and_,
     case,
@@ -111,6 +113,20 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         if row.rival_at is not None and row.clock - row.rival_at < RIVAL_GONE_AFTER_SECONDS
         else None,
     )
+
+
+@cache
+def _lock_statement(dialect: str, *, share: bool) -> Select[Any]:
+    locked = select(t.environment.c.current_key_id).with_for_update(read=share).subquery()
+    return select(locked, SQL_NOW_SECONDS[dialect].label("clock"), *([_SHORT_LOCK_TIMEOUT] if dialect == "postgresql" else []))
+
+
+def lock_environment(connection: Connection, *, share: bool = False) -> bytes | None:
+    """Like `read_environment` with `lock` or `share`, but with one short statement. Returns the id of the current secret."""
+    row = connection.execute(_lock_statement(connection.dialect.name, share=share)).one()
+    signer_of(connection).use_database_clock(row.clock)
+    key_id: bytes | None = row.current_key_id
+    return key_id
 
 
 def _lease_holder_from_row(row: Any) -> MasterLeaseHolder:

@@ -7,6 +7,7 @@ from typing import NamedTuple, TypeVar
 
 from ssod.core.ha.lease import MasterLeaseHolder, RivalMasterInstance
 from ssod.core.ha.ledger import Ledger, LedgerRecord
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits
 from ssod.core.rights import Cause
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
@@ -156,7 +157,8 @@ ALL_DATA_MARKER = ""
 
 class Application(NamedTuple):
     """`deleting` has the names of fields whose values are being deleted, or ALL_DATA_MARKER. Nobody can read these values any
-    more. If the stored row has rights that do not count, they are left out here, and `rejected` says why.
+    more. If the stored row has rights that do not count, they are left out here, and `rejected` says why. `created_at` tells this
+    application from earlier ones with its name, whose old versions its administrators must not read. It is 0 for the first one.
     """
 
     name: str
@@ -171,6 +173,8 @@ class Application(NamedTuple):
     flags: Flags = Flags()
     deleting: tuple[str, ...] = ()
     rejected: Cause | None = None
+    history: HistoryLimits = DEFAULT_HISTORY_LIMITS
+    created_at: int = 0
 
     @property
     def visible_to_callers(self) -> Application | None:
@@ -273,8 +277,11 @@ class EncryptedMapping(NamedTuple):
 
 class MappingChange(NamedTuple):
     """A new state of a mapping. `mapping.version` is the version that it replaces. `envelopes` has the new encrypted values, or is
-    None if they stay as they are.
+    None if they stay as they are. For the history, `fields` names what changes, and `restored` the old version that comes back.
     """
 
     mapping: Mapping
     envelopes: dict[str, bytes] | None
+    fields: tuple[str, ...] = ()
+    restored: int | None = None
+    is_undelete: bool = False

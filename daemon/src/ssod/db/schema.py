@@ -10,6 +10,7 @@ from sqlalchemy import (
     Double,
     ForeignKey,
     ForeignKeyConstraint,
+    Index,
     Integer,
     LargeBinary,
     MetaData,
@@ -20,7 +21,7 @@ from sqlalchemy import (
 )
 
 # The revision that this version of ssod uses: the newest file in migrations/versions.
-REVISION = "0012"
+REVISION = "0013"
 
 # db/signing/tables.py says what the column `signature` of a table covers.
 metadata = MetaData()
@@ -162,6 +163,11 @@ application = Table(
     Column("version", Integer, nullable=False),
     Column("type", String(20), nullable=False),
     Column("flags", JSON, nullable=False),
+    # The limits of the history. NULL means the default.
+    Column("history_versions", Integer),
+    Column("history_days", Integer),
+    # Set if an earlier application had this name: when this one was created, in microseconds since 1970.
+    Column("created_at", BigInteger),
     Column("signature", LargeBinary),
 )
 
@@ -213,6 +219,38 @@ mapping_value = Table(
     Column("key_id", LargeBinary(16), ForeignKey("master_key.key_id"), nullable=False, index=True),
     Column("envelope", LargeBinary, nullable=False),
     ForeignKeyConstraint(["application", "principal"], ["mapping.application", "mapping.principal"]),
+)
+
+# One row for each change of an application, a configuration or a mapping. core/history.py describes the columns (ChangeRecord). The
+# rows of an entry's newest version stay for ever, so that its number is never used again.
+history = Table(
+    "history",
+    metadata,
+    Column("application", String(128), primary_key=True),
+    Column("kind", String(20), primary_key=True),
+    Column("name", String(300), primary_key=True),
+    Column("version", Integer, primary_key=True, autoincrement=False),
+    Column("at", BigInteger, primary_key=True, autoincrement=False, index=True),
+    Column("action", String(20), nullable=False),
+    Column("replaced", Integer),
+    Column("restored", Integer),
+    Column("caller", Text, nullable=False),
+    Column("server", String(253), nullable=False),
+    Column("fields", Text, nullable=False),
+    Index("ix_history_application_at", "application", "at"),
+)
+
+# The versions that were replaced or deleted (core/crypto/old_version.py). `envelope` is NULL if the version was unreadable.
+# `key_id` has no foreign key, because a server without history must be able to prune a secret.
+old_version = Table(
+    "old_version",
+    metadata,
+    Column("application", String(128), primary_key=True),
+    Column("kind", String(20), primary_key=True),
+    Column("name", String(300), primary_key=True),
+    Column("version", Integer, primary_key=True, autoincrement=False),
+    Column("key_id", LargeBinary(16), index=True),
+    Column("envelope", LargeBinary),
 )
 
 # Single-use tickets that were redeemed, so that no server accepts them again.

@@ -9,26 +9,28 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, Table, insert, select
+from sqlalchemy import Connection, select
 
 from ssod.access.repository import read_role_members
-from ssod.applications.repository import application_to_row, lock_and_require_current_key
+from ssod.applications.repository import insert_application, lock_and_require_current_key
 from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
+from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.mappings import requires_unique_external_ids
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
+from ssod.db.bulk import insert_rows
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
+from ssod.db.history import EntryChange, HistoryWriter
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.db.signing.rows import read_row_with_values
 from ssod.db.signing.signer import signer_of
-from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
+from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row
-from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import grant_from_row
 
 
@@ -118,7 +120,12 @@ class ImportRepository(Repository):
             }
 
     def insert_rows(
-        self, rows: StoreRows, key_id: bytes | None, now: datetime, checked_applications: Sequence[Application]
+        self,
+        rows: StoreRows,
+        key_id: bytes | None,
+        now: datetime,
+        checked_applications: Sequence[Application],
+        author: Author = UNKNOWN_AUTHOR,
     ) -> None:
         """Add all rows, or none. `key_id` is the secret that has encrypted all values, or None if there are no values.
 
@@ -132,12 +139,16 @@ class ImportRepository(Repository):
             lock_and_require_current_key(connection, key_id)
             applications = read_applications(connection, rows.application_names())
             _require_applications_unchanged(rows, applications, checked_applications)
-            types = {application.name: application.type for application in (*applications, *rows.applications)}
-            _insert_signed(connection, APPLICATIONS, [application_to_row(application, 1) for application in rows.applications])
+            applications += [insert_application(connection, each, author) for each in rows.applications]
             members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
             _insert_signed(connection, ROLE_MEMBERS, members)
-            _insert_configs(connection, rows.configs, key_id, now)
-            _insert_mappings(connection, rows.mappings, key_id, now, types)
+            for application in applications:
+                configs = [each for each in rows.configs if each.application == application.name]
+                mappings = [each.sealed for each in rows.mappings if each.application == application.name]
+                if configs or mappings:
+                    history = HistoryWriter(connection, application, author)
+                    _insert_configs(history, configs, key_id, now)
+                    _insert_mappings(history, mappings, key_id, now)
             _insert_signed(connection, UNIT_GRANTS, [unit._asdict() for unit in rows.unit_credentials])
             announce_changes(connection, *_import_change_events(rows))
 
@@ -160,56 +171,44 @@ def _require_applications_unchanged(
         )
 
 
-def _insert_rows_if_any(connection: Connection, table: Table, values: list[dict[str, Any]]) -> None:
-    if values:
-        connection.execute(insert(table), values)
-
-
 def _insert_signed(connection: Connection, table: SignedTable, rows: list[dict[str, Any]]) -> None:
-    _insert_rows_if_any(connection, table.table, [signer_of(connection).sign(table, row) for row in rows])
+    insert_rows(connection, table.table, [signer_of(connection).sign(table, row) for row in rows])
 
 
-def _insert_configs(connection: Connection, configs: Sequence[ConfigRecord], key_id: bytes | None, now: datetime) -> None:
-    sign = signer_of(connection).sign
+def _insert_configs(history: HistoryWriter, configs: Sequence[ConfigRecord], key_id: bytes | None, now: datetime) -> None:
+    connection, sign = history.connection, signer_of(history.connection).sign
+    versions = history.record("config", [EntryChange(c.name, "create", fields=sorted(c.envelopes)) for c in configs])
     rows = [
-        sign(CONFIGS, {"application": c.application, "name": c.name, "version": 1, "updated_at": now}, None, c.envelopes)
-        for c in configs
+        sign(CONFIGS, {"application": c.application, "name": c.name, "version": version, "updated_at": now}, None, c.envelopes)
+        for c, version in zip(configs, versions, strict=True)
     ]
     values = [
         {"application": c.application, "name": c.name, "field": field, "key_id": key_id, "envelope": envelope}
         for c in configs
         for field, envelope in c.envelopes.items()
     ]
-    _insert_rows_if_any(connection, t.config, rows)
-    _insert_rows_if_any(connection, t.config_value, values)
+    insert_rows(connection, t.config, rows)
+    insert_rows(connection, t.config_value, values)
 
 
-def _insert_mappings(
-    connection: Connection,
-    mappings: Sequence[MappingWithApplication],
-    key_id: bytes | None,
-    now: datetime,
-    types: dict[str, ApplicationType],
-) -> None:
+def _insert_mappings(history: HistoryWriter, mappings: Sequence[EncryptedMapping], key_id: bytes | None, now: datetime) -> None:
+    connection, sign, application = history.connection, signer_of(history.connection).sign, history.application.name
+    exclusive = requires_unique_external_ids(history.application.type)
+    versions = history.record("mapping", [EntryChange(m.mapping.principal, "create", fields=sorted(m.envelopes)) for m in mappings])
     rows = [
-        signer_of(connection).sign(
-            MAPPINGS,
-            mapping_to_row(application, sealed.mapping, 1, now, exclusive=requires_unique_external_ids(types[application])),
-            values=sealed.envelopes,
-        )
-        for application, sealed in mappings
+        sign(MAPPINGS, mapping_to_row(application, sealed.mapping, version, now, exclusive=exclusive), values=sealed.envelopes)
+        for sealed, version in zip(mappings, versions, strict=True)
     ]
     values = [
         {"application": application, "principal": sealed.mapping.principal, "field": field, "key_id": key_id, "envelope": envelope}
-        for application, sealed in mappings
+        for sealed in mappings
         for field, envelope in sealed.envelopes.items()
     ]
-    _insert_rows_if_any(connection, t.mapping, rows)
-    _insert_rows_if_any(connection, t.mapping_value, values)
+    insert_rows(connection, t.mapping, rows)
+    insert_rows(connection, t.mapping_value, values)
 
 
 def _import_change_events(rows: StoreRows) -> Iterator[Change]:
-    yield from (Change("application", application.name) for application in rows.applications)
     yield from (Change("role", name=role) for role in rows.roles)
     yield from (Change("config", config.application, config.name) for config in rows.configs)
     yield from (Change("mapping", owned.application, owned.sealed.mapping.principal) for owned in rows.mappings)

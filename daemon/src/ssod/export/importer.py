@@ -97,7 +97,9 @@ class StoreImporter(ServiceBase):
             new = await self._re_encrypt(keyring, new)
         for label in store_row_labels(new):
             permit.audit("import store", label, key_id.hex() if key_id else "")
-        await self._executor(self._repository.insert_rows, new, key_id, self._node.clock.now().utc, checked_applications)
+        await self._executor(
+            self._repository.insert_rows, new, key_id, self._node.clock.now().utc, checked_applications, self._author(permit)
+        )
 
     async def _re_encrypt(self, keyring: Keyring, new: StoreRows) -> StoreRows:
         """Return the same rows, with all values encrypted with the current secret."""
@@ -134,7 +136,7 @@ class _ImportComparison:
         self._unchanged: Counter[str] = Counter()
 
     async def find_new_rows(self, imported: StoreRows, existing: StoreRows) -> tuple[StoreRows, Counts]:
-        applications = {each.name: each._replace(version=0) for each in existing.applications}
+        applications = {each.name: each._replace(version=0, created_at=0) for each in existing.applications}
         units = {(each.unit, each.credential): each for each in existing.unit_credentials}
         new = StoreRows(
             [

@@ -1,20 +1,24 @@
 """Reads and writes credential mappings in the SSO database. Values go in and out encrypted."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Container, Iterable, Sequence
 from datetime import datetime
 from typing import Any
 
-from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, insert, literal, select, true, update
+from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, literal, select, true, update
 
 from ssod.applications.repository import lock_and_require_current_key, read_live_application
+from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.db import schema as t
+from ssod.db.bulk import insert_rows
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
+from ssod.db.entries import StoredEntry, decrypt_entry, read_entries
+from ssod.db.environment import lock_environment
+from ssod.db.history import EntryChange, HistoryWriter, write_action
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import EncryptedMapping, Mapping, MappingChange
-from ssod.db.signing.rows import delete_signed_rows
+from ssod.db.records import Application, EncryptedMapping, Mapping, MappingChange
 from ssod.db.signing.signer import RowSigner, signer_of
 from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
@@ -118,6 +122,120 @@ def _select_mappings_with_values(connection: Connection, application: str, princ
     return select(selection, values).select_from(selection.outerjoin(values, true()))
 
 
+def write_mappings(history: HistoryWriter, changes: Sequence[MappingChange], now: datetime) -> list[int]:
+    """Store the changes, and return their versions. The transaction must have locked the environment.
+
+    Raises VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with the principal of the
+    mapping.
+    """
+    connection, application = history.connection, history.application.name
+    _require_fit_with_application(history.application, changes)
+    exclusive = requires_unique_external_ids(history.application.type)
+    stored = _read_for_change(connection, application, [change.mapping.principal for change in changes])
+    _require_expected_versions(application, changes, {name: row["version"] for name, (row, _) in stored.items()})
+    if exclusive:
+        _reject_taken_accounts(connection, application, changes)
+    versions = history.record("mapping", [_history_change(history, each, stored.get(each.mapping.principal)) for each in changes])
+    rows, replaced = [], []
+    for (mapping, envelopes, *_), version in zip(changes, versions, strict=True):
+        old, kept = stored.get(mapping.principal, (None, EncryptedMapping(mapping, {})))
+        row = mapping_to_row(application, mapping, version, now, exclusive=exclusive)
+        rows.append(signer_of(connection).sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
+        if old is not None and (envelopes is not None or kept.mapping.rejected):
+            replaced.append(mapping.principal)
+    _upsert_rows(connection, application, rows, stored)
+    _replace_credentials(connection, application, changes, replaced)
+    announce_changes(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
+    return versions
+
+
+def _history_change(history: HistoryWriter, change: MappingChange, stored: tuple[Columns, EncryptedMapping] | None) -> EntryChange:
+    name, version, content = change.mapping.principal, change.mapping.version, None
+    if stored is not None and not stored[1].mapping.rejected:
+        content = decrypt_entry(history.connection, "mapping", history.application, StoredEntry(stored[0], stored[1].envelopes))
+    action = write_action(version, change.restored, undelete=change.is_undelete)
+    return EntryChange(name, action, version, content, change.fields, change.restored)
+
+
+def _require_fit_with_application(application: Application, changes: Sequence[MappingChange]) -> None:
+    fields = {field.name for field in application.fields}
+    problems = [
+        (c.mapping.principal, mapping_problem(application.type, fields, c.mapping.principal, c.envelopes or ())) for c in changes
+    ]
+    conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
+    if conditions:
+        raise InvalidValue(f"application {application.name} cannot keep this: {conditions[0]}", conditions=conditions)
+
+
+def _require_expected_versions(application: str, changes: Sequence[MappingChange], found: dict[str, int]) -> None:
+    conditions = [
+        f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
+        for c in changes
+        if found.get(c.mapping.principal, 0) != c.mapping.version
+    ]
+    if conditions:
+        raise VersionConflict(
+            f"a mapping of application {application} was written meanwhile: {conditions[0]}",
+            next_step="read it again and repeat the change",
+            conditions=conditions,
+        )
+
+
+def _reject_taken_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+    wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
+    changed_principals = {change.mapping.principal for change in changes}
+    rows = connection.execute(_select_mappings_by_column(connection, application, _m.exclusive_id, wanted))
+    # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
+    owners = {row.exclusive_id: row.principal for row in rows if row.principal not in changed_principals}
+    conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
+    conditions += [
+        f"{change.mapping.principal}: {change.mapping.external_id} is given to {wanted[change.mapping.external_id]} too"
+        for change in changes
+        if wanted[change.mapping.external_id] != change.mapping.principal
+    ]
+    if conditions:
+        raise ExternalIdTaken(
+            f"in application {application} an external account belongs to one principal: {conditions[0]}",
+            next_step="change or delete the other mapping first",
+            conditions=conditions,
+        )
+
+
+def _upsert_rows(connection: Connection, application: str, rows: Sequence[dict[str, Any]], stored: Container[str]) -> None:
+    created = [row for row in rows if row["principal"] not in stored]
+    changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["principal"] in stored]
+    if changed:
+        selection = [row["new_principal"] for row in changed]
+        # First remove the old accounts. Otherwise, two principals could not exchange their accounts.
+        condition = (_m.application == application) & _m.principal.in_(selection)
+        connection.execute(update(t.mapping).where(condition).values(exclusive_id=None))
+        columns = [name for name in rows[0] if name not in {"application", "principal"}]
+        connection.execute(
+            update(t.mapping)
+            .where(_m.application == bindparam("new_application"), _m.principal == bindparam("new_principal"))
+            .values({name: bindparam(f"new_{name}") for name in columns}),
+            changed,
+        )
+    insert_rows(connection, t.mapping, created)
+
+
+def _replace_credentials(connection: Connection, application: str, changes: Sequence[MappingChange], replaced: list[str]) -> None:
+    if replaced:
+        connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal.in_(replaced)))
+    values = [
+        {
+            "application": application,
+            "principal": mapping.principal,
+            "field": field,
+            "key_id": mapping.key_ids[field],
+            "envelope": envelope,
+        }
+        for mapping, envelopes, *_ in changes
+        for field, envelope in (envelopes or {}).items()
+    ]
+    insert_rows(connection, t.mapping_value, values)
+
+
 class MappingRepository(Repository):
     def list_page(
         self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False
@@ -159,141 +277,40 @@ class MappingRepository(Repository):
             return sealed
         return None
 
-    def put(self, application: str, changes: Sequence[MappingChange], key_id: bytes | None, now: datetime) -> None:
+    def put(
+        self,
+        application: str,
+        changes: Sequence[MappingChange],
+        key_id: bytes | None,
+        now: datetime,
+        author: Author = UNKNOWN_AUTHOR,
+    ) -> list[int]:
         """Make all changes, or none. `key_id` is the secret that has encrypted the new values. It is None if there are no new
-        values.
+        values. The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
 
-        The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
-
-        Raises StaleMasterSecret, VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with
-        the principal of the mapping.
+        Raises StaleMasterSecret, and the errors of `write_mappings`.
         """
         with self._database.transaction() as connection:
             # Lock the environment. So nobody can change or delete the application in the meantime, and no other request writes
             # mappings.
             lock_and_require_current_key(connection, key_id)
-            exclusive = self._check_fit_with_application(connection, application, changes)
-            stored = _read_for_change(connection, application, [change.mapping.principal for change in changes])
-            self._require_expected_versions(application, changes, {name: row["version"] for name, (row, _) in stored.items()})
-            if exclusive:
-                self._reject_taken_accounts(connection, application, changes)
-            rows, replaced = [], []
-            for mapping, envelopes in changes:
-                old, kept = stored.get(mapping.principal, (None, EncryptedMapping(mapping, {})))
-                row = mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive)
-                rows.append(signer_of(connection).sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
-                if old is not None and (envelopes is not None or kept.mapping.rejected):
-                    replaced.append(mapping.principal)
-            self._upsert_rows(connection, application, rows)
-            self._replace_credentials(connection, application, changes, replaced)
-            announce_changes(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
+            return write_mappings(HistoryWriter(connection, read_live_application(connection, application), author), changes, now)
 
     def reject_taken_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
         """Raises ExternalIdTaken if an account already belongs to another principal, and the application does not allow that."""
         with self._database.read_only_connection() as connection:
-            self._reject_taken_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
+            _reject_taken_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
 
-    @staticmethod
-    def _check_fit_with_application(connection: Connection, name: str, changes: Sequence[MappingChange]) -> bool:
-        """Check that the application can have these mappings. Raises InvalidValue if it cannot. Returns whether an account may
-        belong to only one principal.
-        """
-        application = read_live_application(connection, name)
-        fields = {field.name for field in application.fields}
-        problems = [
-            (c.mapping.principal, mapping_problem(application.type, fields, c.mapping.principal, c.envelopes or ()))
-            for c in changes
-        ]
-        conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
-        if conditions:
-            raise InvalidValue(f"application {name} cannot keep this: {conditions[0]}", conditions=conditions)
-        return requires_unique_external_ids(application.type)
-
-    @staticmethod
-    def _require_expected_versions(application: str, changes: Sequence[MappingChange], found: dict[str, int]) -> None:
-        conditions = [
-            f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
-            for c in changes
-            if found.get(c.mapping.principal, 0) != c.mapping.version
-        ]
-        if conditions:
-            raise VersionConflict(
-                f"a mapping of application {application} was written meanwhile: {conditions[0]}",
-                next_step="read it again and repeat the change",
-                conditions=conditions,
-            )
-
-    @staticmethod
-    def _reject_taken_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
-        wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
-        changed_principals = {change.mapping.principal for change in changes}
-        rows = connection.execute(_select_mappings_by_column(connection, application, _m.exclusive_id, wanted))
-        # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
-        owners = {row.exclusive_id: row.principal for row in rows if row.principal not in changed_principals}
-        conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
-        conditions += [
-            f"{change.mapping.principal}: {change.mapping.external_id} is given to {wanted[change.mapping.external_id]} too"
-            for change in changes
-            if wanted[change.mapping.external_id] != change.mapping.principal
-        ]
-        if conditions:
-            raise ExternalIdTaken(
-                f"in application {application} an external account belongs to one principal: {conditions[0]}",
-                next_step="change or delete the other mapping first",
-                conditions=conditions,
-            )
-
-    @staticmethod
-    def _upsert_rows(connection: Connection, application: str, rows: Sequence[dict[str, Any]]) -> None:
-        created = [row for row in rows if row["version"] == 1]
-        changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["version"] != 1]
-        if changed:
-            selection = [row["new_principal"] for row in changed]
-            # First remove the old accounts. Otherwise, two principals could not exchange their accounts.
-            condition = (_m.application == application) & _m.principal.in_(selection)
-            connection.execute(update(t.mapping).where(condition).values(exclusive_id=None))
-            columns = [name for name in rows[0] if name not in {"application", "principal"}]
-            connection.execute(
-                update(t.mapping)
-                .where(_m.application == bindparam("new_application"), _m.principal == bindparam("new_principal"))
-                .values({name: bindparam(f"new_{name}") for name in columns}),
-                changed,
-            )
-        if created:
-            connection.execute(insert(t.mapping), created)
-
-    @staticmethod
-    def _replace_credentials(
-        connection: Connection, application: str, changes: Sequence[MappingChange], replaced: list[str]
-    ) -> None:
-        if replaced:
-            connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal.in_(replaced)))
-        values = [
-            {
-                "application": application,
-                "principal": mapping.principal,
-                "field": field,
-                "key_id": mapping.key_ids[field],
-                "envelope": envelope,
-            }
-            for mapping, envelopes in changes
-            for field, envelope in (envelopes or {}).items()
-        ]
-        if values:
-            connection.execute(insert(t.mapping_value), values)
-
-    def delete(self, application: str, principal: str, version: int) -> None:
+    def delete(self, application: str, principal: str, version: int, author: Author = UNKNOWN_AUTHOR) -> None:
         """Delete a mapping. Raises MappingNotFound, and VersionConflict if the version has changed."""
         with self._database.transaction() as connection:
-            selection = (_m.application == application) & (_m.principal == principal)
-            found = connection.execute(select(_m.version).where(selection).with_for_update()).scalar_one_or_none()
-            if found is None:
+            lock_environment(connection)
+            found = read_entries(connection, "mapping", application, [principal], lock=True)
+            if not found:
                 raise MappingNotFound(
                     f"application {application} has no mapping of {principal}",
                     next_step=f"list those that exist with `ssoctl mapping list {application}`",
                 )
-            if found != version:
+            if found[principal].version != version:
                 raise VersionConflict(f"the mapping of {principal} was written meanwhile", next_step="read it again and repeat it")
-            connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal == principal))
-            delete_signed_rows(connection, MAPPINGS, selection)
-            announce_changes(connection, Change("mapping", application, principal))
+            HistoryWriter(connection, read_live_application(connection, application), author).delete_entries("mapping", found)

@@ -13,6 +13,7 @@ from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
 from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
+from ssod.common.replanner import Replanner
 from ssod.core.access import normalize_principal
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import credential_place
@@ -76,6 +77,7 @@ class MappingService(ServiceBase):
         super().__init__(context)
         self._repository = repository
         self._encryption = encryption
+        self._replanner = Replanner()
 
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
         application = await self._authorizer.load_application(application_name)
@@ -108,6 +110,12 @@ class MappingService(ServiceBase):
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
             desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
+        attempt = partial(self._put, permit, application, desired, if_version, dry_run=dry_run)
+        return await (self._replanner.run(attempt) if if_version is None else attempt())
+
+    async def _put(
+        self, permit: Permit, application: Application, desired: MappingSpec, if_version: int | None, *, dry_run: bool
+    ) -> MappingWriteResult:
         stored = await self._executor(
             self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
         )
@@ -124,6 +132,9 @@ class MappingService(ServiceBase):
         """
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
+        return await self._replanner.run(partial(self._put_many, permit, application, desired, dry_run=dry_run))
+
+    async def _put_many(self, permit: Permit, application: Application, desired: Sequence[MappingSpec], *, dry_run: bool) -> Loaded:
         stored = await self._executor(
             self._repository.find_by_principals, application.name, _principal_spellings(each.principal for each in desired)
         )
@@ -153,10 +164,13 @@ class MappingService(ServiceBase):
         """Delete a mapping, and return its version. Raises MappingNotFound."""
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
-        mapping = (await self._get_stored(application, principal)).mapping
-        if not dry_run:
-            await self._delete(permit, application, mapping)
-        return mapping.version
+
+        async def attempt() -> int:
+            return await self._delete(
+                permit, application, (await self._get_stored(application, principal)).mapping, dry_run=dry_run
+            )
+
+        return await self._replanner.run(attempt)
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
         application = await self._authorizer.load_application(application_name)
@@ -169,6 +183,11 @@ class MappingService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual_application(application)
+        return await self._replanner.run(partial(self._put_own, permit, application, desired, dry_run=dry_run))
+
+    async def _put_own(
+        self, permit: Permit, application: Application, desired: MappingSpec, *, dry_run: bool
+    ) -> MappingWriteResult:
         stored = await self._executor(
             self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
         )
@@ -193,16 +212,17 @@ class MappingService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual_application(application)
-        mapping = await self._get_stored_own(application, call.caller.name)
+        return await self._replanner.run(partial(self._delete_own, permit, application, dry_run=dry_run))
+
+    async def _delete_own(self, permit: Permit, application: Application, *, dry_run: bool) -> int:
+        mapping = await self._get_stored_own(application, permit.caller.name)
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
             raise MappingDisabled(
                 f"the mapping of {mapping.principal} is disabled by an administrator, so you cannot delete it",
                 next_step="ask an administrator of the application",
             )
-        if not dry_run:
-            await self._delete(permit, application, mapping)
-        return mapping.version
+        return await self._delete(permit, application, mapping, dry_run=dry_run)
 
     async def _get_stored(self, application: Application, principal: str) -> EncryptedMapping:
         stored = await self._executor(self._repository.find_by_principals, application.name, _principal_spellings([principal]))
@@ -219,9 +239,14 @@ class MappingService(ServiceBase):
         _refuse_if_rejected(application, mapping)
         return mapping
 
-    async def _delete(self, permit: Permit, application: Application, mapping: Mapping) -> None:
-        permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
-        await self._executor(self._repository.delete, application.name, mapping.principal, mapping.version)
+    async def _delete(self, permit: Permit, application: Application, mapping: Mapping, *, dry_run: bool) -> int:
+        self._require_keyring_for_history(application)
+        if not dry_run:
+            permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
+            await self._executor(
+                self._repository.delete, application.name, mapping.principal, mapping.version, self._author(permit)
+            )
+        return mapping.version
 
     async def _validate_and_write(
         self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec, *, dry_run: bool
@@ -296,15 +321,22 @@ class MappingService(ServiceBase):
         keyring: Keyring | None,
     ) -> list[Mapping]:
         key_id = keyring.current.id if keyring else None
+        if any(result.mapping.key_ids for result, _ in desired):
+            self._require_keyring_for_history(application)
         changes = []
         for number, (result, each) in enumerate(desired):
             await yield_periodically(number)
             subject = f"{application.name}/{each.principal}"
             permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
-            changes.append(self._build_encrypted_change(keyring, application, result, each))
+            fields = (*result.changes.names, *(result.attributes if result.mapping.version else ()))
+            changes.append(self._build_encrypted_change(keyring, application, result, each)._replace(fields=fields))
         now = self._node.clock.now().utc
-        await self._executor(self._repository.put, application.name, changes, key_id, now)
-        return [mapping._replace(version=mapping.version + 1, updated_at=now, rejected=None) for mapping, _ in changes]
+        versions = await self._executor(self._repository.put, application.name, changes, key_id, now, self._author(permit))
+        stored = []
+        for change, version in zip(changes, versions, strict=True):
+            permit.audit_new_version(f"{application.name}/{change.mapping.principal}", version, change.fields)
+            stored.append(change.mapping._replace(version=version, updated_at=now, rejected=None))
+        return stored
 
     def _build_encrypted_change(
         self, keyring: Keyring | None, application: Application, result: MappingWriteResult, desired: MappingSpec

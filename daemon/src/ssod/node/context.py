@@ -3,12 +3,14 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import AuditLogStatus
 from ssod.core.crypto.keyring import RandomBytesSource
+from ssod.core.history import Author
 from ssod.db.database import Database
+from ssod.db.records import Application
 from ssod.node.ha.services import HaServices
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
@@ -41,3 +43,12 @@ class ServiceBase:
         self._authorizer = context.authorizer
         self._executor = context.executor
         self._random = context.random
+
+    def _author(self, permit: Permit) -> Author:
+        return Author(permit.caller.name, self._node.state.server)
+
+    def _require_keyring_for_history(self, application: Application) -> None:
+        """Call this before values are deleted. Raises NoKeyring if the history could not keep them."""
+        environment = self._node.view.last_known
+        if application.history.versions and environment is not None and environment.current_key_id is not None:
+            self._node.keyring_for_decryption()

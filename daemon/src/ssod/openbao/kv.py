@@ -9,7 +9,9 @@ import msgspec
 from ssod.api.app import Request
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, OPEN_TO_ANYBODY, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
+from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import encode_config_answer
+from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigService
 from ssod.core.limits import OPENBAO_AGENT_REFRESH_SECONDS
 from ssod.errors import (
@@ -48,7 +50,8 @@ _config_answer_decoder = msgspec.json.Decoder(_NativeConfigAnswer)
 class OpenBaoKvRoutes(KvEngineRoutes):
     """A read returns the data of `GET /v1/applications/A/config/C?reveal=true` in another form."""
 
-    def __init__(self, configs: ConfigService) -> None:
+    def __init__(self, configs: ConfigService, writer: ConfigWriter) -> None:
+        self._writer = writer
         self._configs = configs
 
     # Agents repeat these requests all the time. To be fast, their handlers use a coroutine only if they must wait.
@@ -111,7 +114,7 @@ class OpenBaoKvRoutes(KvEngineRoutes):
     ) -> schemas.Answer[schemas.Metadata]:
         application, name = request.path
         try:
-            await self._configs.put(request.call, application, name, fields, expected, dry_run=False)
+            await self._writer.put(request.call, application, name, fields, WriteOptions(expected), dry_run=False)
         except VersionConflict:
             raise VersionConflict(CAS_MISMATCH_MESSAGE) from None
         entry = await require_config_entry(self._configs, request)
@@ -134,7 +137,7 @@ class OpenBaoKvRoutes(KvEngineRoutes):
     async def delete(self, request: Request) -> None:
         application, name = request.path
         with suppress(ConfigNotFound):  # clients expect success, even if there is nothing to delete
-            await self._configs.delete(request.call, application, name, dry_run=False)
+            await self._writer.delete(request.call, application, name, dry_run=False)
 
     @route(
         "GET",

@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 
 import msgspec
 
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits
 from ssod.core.limits import MAX_FIELD_LABEL_LENGTH, MAX_TICKET_LIFETIME_SECONDS
 from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Bytes, Time
 
@@ -54,6 +55,7 @@ class Application(ApiAnswer, frozen=True, kw_only=True):
     version: int
     type: Annotated[ApplicationType, EXTENSIBLE_ENUM_MARKER] = ApplicationType.CONFIG_STORE
     flags: Flags = Flags()
+    history: HistoryLimits = DEFAULT_HISTORY_LIMITS
 
 
 class Applications(ApiAnswer, frozen=True, kw_only=True):

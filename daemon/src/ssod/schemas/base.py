@@ -55,5 +55,10 @@ def format_timestamp(moment: datetime | None) -> Time | None:
     return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None
 
 
+def format_precise_timestamp(moment: datetime) -> Time:
+    """RFC 3339, with microseconds. `moment` must be in UTC."""
+    return f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}"
+
+
 def format_unix_time(seconds: float) -> Time:
     return format_timestamp(datetime.fromtimestamp(seconds, UTC))

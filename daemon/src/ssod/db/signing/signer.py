@@ -179,6 +179,10 @@ class RowSigner:
         self._new_withdrawals |= dict.fromkeys(lost, Withdrawal(signed_at, True))
         return signed_at
 
+    def was_deleted(self, row: RowId) -> bool:
+        """Whether the ledger knows of an earlier row with this key."""
+        return self._withdrawal(row_right(row)).is_active
+
     def _withdrawal(self, right: str) -> Withdrawal:
         return self._new_withdrawals.get(right) or self.state.withdrawals.get(right, NEVER_WITHDRAWN)
 

@@ -22,6 +22,7 @@ Columns = Mapping[Any, Any]
 Envelopes = Mapping[str, bytes]
 
 PRINCIPAL_COLUMNS = ("administrators", "users")
+HISTORY_COLUMNS = ("history_versions", "history_days", "created_at")
 # The flags of an application that decide who gets credentials, each with the value that allows more.
 PERMISSIVE_FLAGS = {"tickets_allowed": True, "tickets_validated": False, "tickets_single_use": False}
 
@@ -40,6 +41,8 @@ class SignedTable(NamedTuple):
     columns: tuple[str, ...]
     rights: Callable[[str, Columns], Iterator[str]] | None = None
     values: ValueTable | None = None
+    # Columns that were added later. The signature covers them if one of them is set, so that earlier signatures stay valid.
+    optional_columns: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -69,6 +72,9 @@ class SignedTable(NamedTuple):
 
     def hash_content(self, row: Columns) -> bytes:
         content = [format_ledger_time(as_utc(row[name])) if isinstance(row[name], datetime) else row[name] for name in self.columns]
+        optional = [row.get(name) for name in self.optional_columns]
+        if any(each is not None for each in optional):
+            content += optional
         try:
             return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
         except UnicodeEncodeError:  # JSON can have half a character, and no server writes that
@@ -108,7 +114,10 @@ SERVERS = SignedTable(t.server, ("address", "may_become_master", "enrolled_at"),
 REVOCATIONS = SignedTable(t.certificate, ("name", "expires_at", "revoked_at"))
 ROLE_MEMBERS = SignedTable(t.role_member, (), _own_right)
 APPLICATIONS = SignedTable(
-    t.application, ("description", "contact", "enabled", *PRINCIPAL_COLUMNS, "fields", "type", "flags"), _application_rights
+    t.application,
+    ("description", "contact", "enabled", *PRINCIPAL_COLUMNS, "fields", "type", "flags"),
+    _application_rights,
+    optional_columns=HISTORY_COLUMNS,
 )
 UNIT_GRANTS = SignedTable(t.unit_credential, ("application", "config", "field"), _unit_grant_rights)
 CONFIGS = SignedTable(t.config, (), values=ValueTable(t.config_value, config_place))

@@ -1,0 +1,154 @@
+"""Decides which versions of an entry the history keeps, and what has become of each. An entry is a configuration, a mapping, or the
+definition of an application. All times are microseconds since 1970, by the database's clock.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Annotated, Literal, NamedTuple
+
+import msgspec
+
+from ssod.core.limits import MAX_HISTORY_DAYS, MAX_HISTORY_VERSIONS
+
+EntryKind = Literal["application", "config", "mapping"]
+Action = Literal["create", "change", "rollback", "delete", "undelete", "destroy"]
+# What has become of a version.
+#   current     programs get it
+#   kept        it was replaced, and can be brought back
+#   deleted     it was deleted, and can be brought back
+#   destroyed   somebody has removed it on purpose
+#   expired     the limits of the application have removed it
+#   unreadable  its secret is pruned, or it was damaged or rejected when it was replaced
+#   missing     a server without history has replaced it
+VersionState = Literal["current", "kept", "deleted", "destroyed", "expired", "unreadable", "missing"]
+
+WHY_VERSION_IS_GONE: dict[VersionState, str] = {
+    "destroyed": "was destroyed",
+    "expired": "has expired",
+    "unreadable": "is unreadable: its master secret is pruned or missing, or it was damaged or rejected",
+    "missing": "was not kept, for example because an earlier release of ssod has replaced it",
+}
+MICROSECONDS_PER_DAY = 86_400 * 1_000_000
+
+HistoryVersions = Annotated[int, msgspec.Meta(ge=0, le=MAX_HISTORY_VERSIONS)]
+HistoryDays = Annotated[int, msgspec.Meta(ge=0, le=MAX_HISTORY_DAYS)]
+
+
+class HistoryLimits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Each entry keeps its last `versions`, including the current one. A deleted entry keeps them for `days`."""
+
+    versions: HistoryVersions = 10
+    days: HistoryDays = 30
+
+    def at_least(self, other: "HistoryLimits") -> "HistoryLimits":
+        return HistoryLimits(max(self.versions, other.versions), max(self.days, other.days))
+
+
+DEFAULT_HISTORY_LIMITS = HistoryLimits()
+
+
+class Author(NamedTuple):
+    """Who makes a change, and on which server."""
+
+    caller: str
+    server: str
+
+
+UNKNOWN_AUTHOR = Author("", "")
+
+
+class ChangeRecord(NamedTuple):
+    """One change of a version. `replaced` is the version that was current before, or 0 if there was none. It is None if the change
+    concerns only an old version. `restored` is the version that a rollback has copied.
+    """
+
+    application: str
+    kind: EntryKind
+    name: str
+    version: int
+    at: int
+    action: Action
+    replaced: int | None
+    restored: int | None
+    caller: str
+    server: str
+    fields: tuple[str, ...]
+
+
+class Version(NamedTuple):
+    """`written` is None if a server without history has written the version. `deleted` is None again after an undelete."""
+
+    number: int
+    state: VersionState
+    written: ChangeRecord | None
+    deleted: ChangeRecord | None
+    destroyed: ChangeRecord | None
+
+
+def limits_for(kind: EntryKind, limits: HistoryLimits) -> HistoryLimits:
+    """A definition has no values. It is kept at least as long as by default, because it has the limits themselves."""
+    return limits.at_least(DEFAULT_HISTORY_LIMITS) if kind == "application" else limits
+
+
+def oldest_kept_version(limits: HistoryLimits, newest: int, deleted_for: int | None = None) -> int:
+    """`deleted_for` is how long ago the entry was deleted. The result is greater than `newest` if nothing is kept."""
+    if deleted_for is not None and deleted_for >= limits.days * MICROSECONDS_PER_DAY:
+        return newest + 1
+    return max(1, newest - limits.versions + 1)
+
+
+def change_records_expire_before(limits: HistoryLimits, now: int) -> int:
+    """The record of a change outlasts its version, so that people can see who has changed what."""
+    return now - limits.at_least(DEFAULT_HISTORY_LIMITS).days * MICROSECONDS_PER_DAY
+
+
+def number_of_current_version(stored: int, newest_recorded: int, newest_kept: int) -> int:
+    """A server without history begins again at 1 after a deletion. Such a version gets the next free number when it is replaced."""
+    return stored if stored >= newest_recorded and stored > newest_kept else max(newest_recorded, newest_kept) + 1
+
+
+def changed_names(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
+    return sorted(name for name in before.keys() | after.keys() if before.get(name) != after.get(name))
+
+
+def first_version_since(records: Collection[ChangeRecord], since: int, default: int) -> int:
+    """The oldest version that a change from the time `since` on has written or replaced."""
+    return min(
+        (each.replaced or each.version for each in records if each.at >= since and each.replaced is not None), default=default
+    )
+
+
+def summarize_versions(
+    records: Sequence[ChangeRecord], is_readable: Mapping[int, bool], current: int | None, numbers: range
+) -> list[Version]:
+    """The versions with these `numbers` and the current one, newest first. `records` are in the order of their times. `is_readable`
+    has the stored old versions.
+    """
+    written = {each.version: each for each in records if each.action in {"create", "change", "rollback"}}
+    deleted = {each.version: each for each in records if each.action in {"delete", "undelete"}}
+    deleted = {number: each for number, each in deleted.items() if each.action == "delete"}
+    destroyed = {each.version: each for each in records if each.action == "destroy"}
+    replaced = {each.replaced for each in records}
+
+    def state_of(number: int) -> VersionState:
+        if number in is_readable:
+            return "unreadable" if not is_readable[number] else "deleted" if number in deleted else "kept"
+        return "destroyed" if number in destroyed else "expired" if number in replaced else "missing"
+
+    versions = [
+        Version(n, state_of(n), written.get(n), deleted.get(n), destroyed.get(n)) for n in reversed(numbers) if n != current
+    ]
+    if current is None:
+        return versions
+    is_reused = current in is_readable or current in deleted or current in destroyed
+    return [Version(current, "current", None if is_reused else written.get(current), None, None), *versions]
+
+
+def split_page(records: Sequence[ChangeRecord], limit: int) -> tuple[Sequence[ChangeRecord], int | None]:
+    """The first `limit` of these records, which are newest first, and the time at which the next page begins. Records with the same
+    time stay on one page.
+    """
+    if len(records) <= limit:
+        return records, None
+    following = records[limit].at
+    page = [each for each in records if each.at > following]
+    return (page, following) if page else (records, following - 1)

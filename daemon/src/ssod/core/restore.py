@@ -1,0 +1,166 @@
+"""Decides what a rollback or an undelete does with each configuration or mapping."""
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Literal, NamedTuple
+
+import msgspec
+
+from ssod.core.crypto.old_version import VersionContent
+from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, changed_names
+from ssod.errors import VersionConflict
+
+# "none": the entry is as it should be. "skip": it cannot be brought back.
+StepAction = Literal["rollback", "undelete", "delete", "none", "skip"]
+
+GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
+
+
+class Target(NamedTuple):
+    """The `version` that an entry must get back, or 0 if it must not exist. With `written_before`, the version is the right one
+    only if it is older than this time. `expected` is the current version on which the choice depends.
+    """
+
+    name: str
+    version: int
+    problem: str | None = None
+    written_before: int | None = None
+    is_disabled_by_user: bool = False
+    expected: int | None = None
+
+
+class ChangesSince(NamedTuple):
+    """The changes of an entry after a time. `action_before` and `version_before` are from its last change up to that time."""
+
+    first: ChangeRecord
+    last: ChangeRecord
+    action_before: Action | None
+    version_before: int | None
+    has_change_by_own_user: bool
+
+
+class Candidate(NamedTuple):
+    """What is stored for a target. `current` is 0 if the entry is deleted. A content is None if it is unreadable or not there."""
+
+    current: int
+    current_content: VersionContent | None
+    newest: int
+    is_kept: bool
+    content: VersionContent | None
+
+
+class Destination(NamedTuple):
+    """The application into which versions come back. `accepts_earlier` allows those of an earlier application with its name."""
+
+    type: str
+    created_at: int
+    fields: Collection[str]
+    accepts_earlier: bool
+
+
+class Step(NamedTuple):
+    """`content` is what to write. `left_out` are the old values whose fields the application no longer has."""
+
+    name: str
+    action: StepAction
+    current: int
+    target: int
+    content: VersionContent | None = None
+    fields: Sequence[str] = ()
+    left_out: Sequence[str] = ()
+    problem: str | None = None
+
+    @property
+    def is_change(self) -> bool:
+        return self.action not in {"none", "skip"}
+
+
+def target_at_time(changes: ChangesSince, time: int) -> Target | None:
+    """The version that the entry had at this time. None if an earlier rollback has brought it back already."""
+    first, last = changes.first, changes.last
+    version = first.replaced or 0
+    if changes.has_change_by_own_user:
+        return Target(first.name, version, "its own user has changed it since")
+    if version and last.restored == version:
+        return None
+    if version:
+        is_certain = changes.version_before == version and changes.action_before != "delete"
+        return Target(first.name, version, written_before=None if is_certain else time)
+    is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
+    return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
+
+
+def target_of_undelete(changes: ChangesSince) -> Target | None:
+    """None unless the entry was deleted with its application, and nobody has written it since."""
+    return (
+        Target(changes.first.name, changes.first.version)
+        if changes.first == changes.last and changes.first.action == "delete"
+        else None
+    )
+
+
+def _why_not_restorable(target: Target, content: VersionContent, destination: Destination) -> str | None:
+    # The type decides who gets the credentials of a mapping.
+    if content.type != destination.type:
+        return f"version {target.version} belongs to an application of the type {content.type}"
+    if content.created_at != destination.created_at and not destination.accepts_earlier:
+        return f"version {target.version} belongs to an earlier application with this name: ask an affiliate administrator"
+    return GAP_IN_HISTORY if target.written_before is not None and content.updated_at > target.written_before else None
+
+
+def plan_step(target: Target, stored: Candidate, destination: Destination) -> Step:
+    step, old, current = Step(target.name, "none", stored.current, target.version), stored.content, stored.current_content
+    if target.expected not in {None, stored.current}:
+        raise VersionConflict(f"{target.name} was changed meanwhile", next_step="look at its history, and run it again")
+    if target.problem is not None:
+        return step._replace(action="skip", problem=target.problem)
+    if target.version == 0:
+        return step._replace(action="delete") if stored.current else step
+    if target.version == stored.current and not stored.is_kept:
+        return step
+    if old is None:
+        why = WHY_VERSION_IS_GONE["unreadable"] if stored.is_kept else "was destroyed, has expired, or was not kept"
+        return step._replace(action="skip", problem=f"version {target.version} {why}")
+    if (problem := _why_not_restorable(target, old, destination)) is not None:
+        return step._replace(action="skip", problem=problem)
+    content = _content_to_write(old, current, destination, is_disabled_by_user=target.is_disabled_by_user)
+    fields = changed_names(current.values if current else {}, content.values)
+    fields += changed_names(current.attributes, content.attributes) if current else []
+    step = step._replace(content=content, fields=fields, left_out=sorted(old.values.keys() - content.values.keys()))
+    is_same_version = not stored.current and target.version == stored.newest and content == old
+    return step if current is not None and not fields else step._replace(action="undelete" if is_same_version else "rollback")
+
+
+def _content_to_write(
+    old: VersionContent, current: VersionContent | None, destination: Destination, *, is_disabled_by_user: bool
+) -> VersionContent:
+    attributes = dict(old.attributes)
+    if "disabled_by_user" in attributes:  # only its user may enable a mapping again
+        attributes["disabled_by_user"] = is_disabled_by_user or (current or old).attributes["disabled_by_user"]
+    values = {field: value for field, value in old.values.items() if field in destination.fields}
+    return msgspec.structs.replace(old, attributes=attributes, values=values)
+
+
+def account_of(step: Step) -> str | None:
+    """The external account that the step gives to its mapping."""
+    return step.content.attributes["external_id"] if step.is_change and step.content is not None else None
+
+
+def skip_taken_accounts(steps: Sequence[Step], owners: Mapping[str, str]) -> list[Step]:
+    """Skip each mapping whose account stays with another principal. `owners` has the present principal of each account."""
+    result = list(steps)
+    while True:
+        moving = {step.name for step in result if step.is_change}
+        taken = {
+            step.name: account
+            for step in result
+            if (account := account_of(step)) and account in owners and owners[account] not in moving
+        }
+        if not taken:
+            return result
+        # A skipped mapping keeps its present account, which another one may need.
+        result = [
+            step._replace(action="skip", problem=f"{taken[step.name]} is now the account of {owners[taken[step.name]]}")
+            if step.name in taken
+            else step
+            for step in result
+        ]

@@ -1,0 +1,197 @@
+"""Brings back a whole application as it was at a time: first its definition and its grants, then its entries, page by page.
+
+Each page is a request and a transaction. An interrupted rollback can be run again, and then changes only the rest.
+"""
+
+from collections.abc import Sequence
+from functools import partial
+from typing import NamedTuple
+
+from ssod.access.authorizer import Permit
+from ssod.applications.service import ApplicationService
+from ssod.common.ports import Call
+from ssod.common.replanner import Replanner
+from ssod.core.history import ChangeRecord, EntryKind
+from ssod.core.restore import GAP_IN_HISTORY, target_at_time, target_of_undelete
+from ssod.db.clock import from_microseconds
+from ssod.db.records import Application, UnitCredential
+from ssod.errors import (
+    ApplicationNotFound,
+    InvalidValue,
+    RollbackRefused,
+    UnitCredentialTaken,
+)
+from ssod.history.restore_repository import RestoreRepository
+from ssod.history.restorer import NOUNS, RestoredEntry, Restorer
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.schemas.applications import ApplicationType
+from ssod.schemas.base import format_precise_timestamp
+from ssod.unit_credentials.repository import UnitCredentialRepository
+
+# A transaction writes configurations one by one, and mappings together.
+PAGE_ENTRIES: dict[EntryKind, int] = {"config": 100, "mapping": 500}
+MAX_LISTED_GAPS = 100
+
+
+class RollbackPage(NamedTuple):
+    changes: list[str]
+    problems: list[str]
+    entries: list[RestoredEntry]
+    next: str | None
+
+
+class _Goal(NamedTuple):
+    """`definition` is None if the present one is right. `grants` are those that changes of the definition have deleted."""
+
+    time: int
+    definition: Application | None
+    grants: list[UnitCredential]
+    is_undelete: bool
+
+
+class ApplicationRollback(ServiceBase):
+    def __init__(
+        self,
+        context: ServiceContext,
+        repository: RestoreRepository,
+        restorer: Restorer,
+        applications: ApplicationService,
+        grants: UnitCredentialRepository,
+    ) -> None:
+        super().__init__(context)
+        self._repository = repository
+        self._restorer = restorer
+        self._applications = applications
+        self._grants = grants
+        self._replanner = Replanner()
+
+    async def run_page(self, call: Call, name: str, time: int | None, after: str | None, *, dry_run: bool) -> RollbackPage:
+        """Roll back to this time. Without one, undelete the application. `after` is the `next` of the page before."""
+        return await self._replanner.run(partial(self._run_page, call, name, time, after, dry_run=dry_run))
+
+    async def _run_page(self, call: Call, name: str, time: int | None, after: str | None, *, dry_run: bool) -> RollbackPage:
+        stored = await self._applications.find(name)
+        # Only environment-wide roles may touch a deleted application, or an earlier one with the same name.
+        is_own = stored is not None and not stored.deleting and time is not None and time >= stored.created_at
+        permit = self._authorizer.authorize(call, "change configuration" if is_own else "change application", stored, audit="later")
+        self._node.keyring_for_decryption()  # without it, every version looks unreadable
+        records = await self._executor(self._repository.list_definition_changes, name)
+        if stored is None and not records:
+            raise ApplicationNotFound(f"there is no application {name!r}, and no history of one", next_step="see `ssoctl changes`")
+        goal = await (self._goal_of_undelete(name, stored, records) if time is None else self._goal_at(name, stored, records, time))
+        if goal is None:
+            return RollbackPage([], [], [], None)
+        if after is None:
+            return await self._restore_definition(call, permit, name, stored, goal, dry_run=dry_run)
+        application = goal.definition if dry_run and goal.definition else stored and stored.visible_to_callers
+        if application is None:
+            raise RollbackRefused(f"application {name} was deleted meanwhile", next_step="run it again")
+        return await self._restore_entries(permit, application, goal, _parse_cursor(after), dry_run=dry_run)
+
+    async def _goal_at(self, name: str, stored: Application | None, records: Sequence[ChangeRecord], time: int) -> _Goal:
+        later = [each for each in records if each.at > time]
+        version = later[0].replaced if later else None
+        if version == 0 or (version is None and (stored is None or stored.visible_to_callers is None)):
+            raise RollbackRefused(
+                f"application {name} did not exist at {format_precise_timestamp(from_microseconds(time))}",
+                next_step=f"choose a time from `ssoctl changes {name}`",
+            )
+        if version is None:
+            return _Goal(time, None, [], False)
+        old = await self._executor(self._repository.read_definitions, name, {each.replaced for each in later if each.replaced})
+        grants = [
+            UnitCredential(unit, credential, name, *source)
+            for _, each in sorted(old.items())
+            for unit, credential, *source in each.grants
+        ]
+        if version not in old:
+            if stored is not None and later[-1].restored == version and later[-1].version == stored.version:
+                return _Goal(time, None, grants, False)
+            raise RollbackRefused(
+                f"the definition that application {name} had at that time has expired, or is unreadable",
+                next_step="choose a later time, or roll back single configurations and mappings",
+            )
+        definition = old[version].application
+        # Lower limits would remove the versions that are needed to undo this rollback.
+        return _Goal(time, definition._replace(history=definition.history.at_least((stored or definition).history)), grants, False)
+
+    async def _goal_of_undelete(self, name: str, stored: Application | None, records: Sequence[ChangeRecord]) -> _Goal | None:
+        """None if the application has never been deleted."""
+        deletion = next((each for each in reversed(records) if each.action == "delete"), None)
+        is_deleted = stored is None or stored.visible_to_callers is None
+        if deletion is None and not is_deleted:
+            return None
+        if deletion is None or (is_deleted and deletion != records[-1]):
+            raise RollbackRefused(
+                f"the history does not have the deletion of application {name}",
+                next_step=f"see `ssoctl changes {name}`, and use `ssoctl application rollback {name} --to TIME`",
+            )
+        if is_deleted:
+            return (await self._goal_at(name, stored, records, deletion.at - 1))._replace(is_undelete=True)
+        following = next((each for each in records if each.version > deletion.version), None)
+        if following is None or following.restored != deletion.version:
+            moment = format_precise_timestamp(from_microseconds(deletion.at - 1))
+            raise RollbackRefused(
+                f"application {name} was created again after its deletion",
+                next_step=f"to replace it with the deleted one, run `ssoctl application rollback {name} --to {moment}`",
+            )
+        return _Goal(deletion.at - 1, None, [], True)  # an earlier undelete may have been interrupted
+
+    async def _restore_definition(
+        self, call: Call, permit: Permit, name: str, stored: Application | None, goal: _Goal, *, dry_run: bool
+    ) -> RollbackPage:
+        changes, problems, application = [], [], goal.definition or stored
+        assert application is not None  # noqa: S101  for the type checker: a deleted application has a definition
+        if goal.definition is not None:
+            plan = await self._applications.restore(call, stored, goal.definition, dry_run=dry_run)
+            changes = [*plan.changes, *plan.destroys]
+        present = {(each.unit, each.credential) for each in await self._executor(self._grants.list_grants, name)}
+        fields = {field.name for field in application.fields}
+        for grant in goal.grants:
+            if (grant.unit, grant.credential) in present or grant.field not in fields:
+                continue
+            present.add((grant.unit, grant.credential))
+            if not dry_run:
+                permit.audit("change unit credential", f"{name}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}")
+            try:
+                await self._executor(self._grants.put, grant, dry_run=dry_run)
+                changes.append(f"unit {grant.unit} gets {grant.config}/{grant.field} as {grant.credential} again")
+            except UnitCredentialTaken as error:
+                problems.append(error.detail)
+        kind = _kind_of_entries(application)
+        if not goal.is_undelete:
+            gaps = await self._executor(self._repository.list_unrecorded_changes, name, kind, goal.time, MAX_LISTED_GAPS)
+            problems += [f"{NOUNS[kind]} {each}: {GAP_IN_HISTORY}" for each in gaps]
+            problems += ["more entries may have such a gap"] if len(gaps) == MAX_LISTED_GAPS else []
+        return RollbackPage(changes, problems, [], _format_cursor(""))
+
+    async def _restore_entries(
+        self, permit: Permit, application: Application, goal: _Goal, after: str, *, dry_run: bool
+    ) -> RollbackPage:
+        kind = _kind_of_entries(application)
+        changed = await self._executor(
+            self._repository.list_changed_entries, application.name, kind, goal.time, after, PAGE_ENTRIES[kind]
+        )
+        found = (target_of_undelete(each) if goal.is_undelete else target_at_time(each, goal.time) for each in changed)
+        targets = [each for each in found if each is not None]
+        last = changed[-1].first.name if changed else None
+        entries = await self._restorer.restore(permit, application, kind, targets, goal.time, dry_run=dry_run) if targets else []
+        if len(entries) < len(targets):
+            last = entries[-1].step.name
+        return RollbackPage(
+            [], [], [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
+        )
+
+
+def _kind_of_entries(application: Application) -> EntryKind:
+    return "config" if application.type is ApplicationType.CONFIG_STORE else "mapping"
+
+
+def _format_cursor(name: str) -> str:
+    return f"after {name}"
+
+
+def _parse_cursor(text: str) -> str:
+    if not text.startswith("after "):
+        raise InvalidValue("`after` is not a valid position", next_step="give the `next` of the page before")
+    return text.removeprefix("after ")

@@ -1,0 +1,138 @@
+"""Lets the master remove the old versions and the records of changes that have expired. It goes through the history in batches."""
+
+from collections.abc import Iterator
+from datetime import datetime
+from typing import Any
+
+from sqlalchemy import Connection, bindparam, case, delete, func, select, tuple_
+
+from ssod.core.ha.state import Mastership
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits, change_records_expire_before, limits_for, oldest_kept_version
+from ssod.db import schema as t
+from ssod.db.applications import read_applications_for_policy
+from ssod.db.clock import cap_at_database_time, to_microseconds
+from ssod.db.database import Repository
+from ssod.db.environment import lock_environment
+from ssod.db.history import delete_old_versions, read_newest_versions
+from ssod.db.pagination import index_scan_transaction
+from ssod.errors import DatabaseUnavailable
+from ssod.history.repository import Entry, read_old_definition
+from ssod.node.context import ServiceBase, ServiceContext
+
+EXPIRY_BATCH_ROWS = 1000
+# After a batch, wait this many times its duration, so that requests have the database.
+BATCH_PAUSE_FACTOR = 10
+# After the last batch, wait at least this long (seconds), and at least PASS_PAUSE_FACTOR times the duration of all batches.
+MIN_PASS_PAUSE_SECONDS = 60.0
+PASS_PAUSE_FACTOR = 500
+
+_H, _OLD = t.history.c, t.old_version.c
+_ENTRY_COLUMNS = (_H.application, _H.kind, _H.name)
+_CURRENT_VERSION = case(
+    *(
+        (_H.kind == kind, select(table.c.version).where(*condition).scalar_subquery())
+        for kind, table, *condition in (
+            ("application", t.application, t.application.c.name == _H.name),
+            ("config", t.config, t.config.c.application == _H.application, t.config.c.name == _H.name),
+            ("mapping", t.mapping, t.mapping.c.application == _H.application, t.mapping.c.principal == _H.name),
+        )
+    )
+)
+_OLDEST_KEPT_VERSION = (
+    select(_OLD.version)
+    .where(_OLD.application == _H.application, _OLD.kind == _H.kind, _OLD.name == _H.name)
+    .order_by(_OLD.version)
+    .limit(1)
+).scalar_subquery()
+# The entries that have ever been replaced or deleted.
+_ENTRIES_QUERY = (
+    select(
+        *_ENTRY_COLUMNS,
+        func.min(_H.version).label("oldest_recorded"),
+        func.max(_H.version).label("newest_recorded"),
+        func.min(_H.at).label("first_at"),
+        func.max(case((_H.replaced.is_not(None), _H.at))).label("changed_at"),
+        _CURRENT_VERSION.label("current"),
+        _OLDEST_KEPT_VERSION.label("oldest_kept"),
+    )
+    .group_by(*_ENTRY_COLUMNS)
+    .having(func.max(_H.replaced) > 0)
+)
+_DELETE_RECORDS = (
+    delete(t.history)
+    .filter_by(application=bindparam("of_application"), kind=bindparam("of_kind"), name=bindparam("of_name"))
+    .where(_H.version < bindparam("before_version"), _H.at < bindparam("before_time"))
+)
+
+
+def _read_limits(connection: Connection, names: set[str]) -> Iterator[tuple[str, HistoryLimits]]:
+    """Leaves out an application whose row is rejected, because its real limits are unknown. A deleted one keeps its limits."""
+    applications = read_applications_for_policy(connection, names)
+    yield from ((each.name, each.history) for each in applications if each.rejected is None)
+    for name in names - {each.name for each in applications}:
+        old = read_old_definition(connection, name, read_newest_versions(connection, name, "application", [name])[name].kept)
+        yield name, old.application.history if old is not None else DEFAULT_HISTORY_LIMITS
+
+
+class ExpiryRepository(Repository):
+    def expire_batch(self, after: Entry | None, now: datetime, batch_size: int = EXPIRY_BATCH_ROWS) -> Entry | None:
+        """Remove what has expired of the entries after `after`. Returns where to continue, or None at the end."""
+        key, time = tuple_(*_ENTRY_COLUMNS), to_microseconds(now)
+        window = [] if after is None else [key > tuple_(*after)]
+        with index_scan_transaction(self._database) as connection:
+            last = connection.execute(
+                select(*_ENTRY_COLUMNS).where(*window).order_by(*_ENTRY_COLUMNS).offset(batch_size - 1).limit(1)
+            ).first()
+            entries = connection.execute(_ENTRIES_QUERY.where(*window, *([] if last is None else [key <= tuple_(*last)]))).all()
+            limits = dict(_read_limits(connection, {each.application for each in entries})) if entries else {}
+            old_versions, records = [], list[dict[str, Any]]()
+            for each in (each for each in entries if each.application in limits):
+                own = limits_for(each.kind, limits[each.application])
+                newest = max(each.newest_recorded, each.current or 0)
+                oldest = oldest_kept_version(own, newest, max(0, time - each.changed_at) if each.current is None else None)
+                if each.oldest_kept is not None and each.oldest_kept < oldest:
+                    old_versions.append((*each[:3], 1, oldest - 1))
+                before = {
+                    "before_version": min(oldest, each.newest_recorded),
+                    "before_time": change_records_expire_before(own, time),
+                }
+                if each.oldest_recorded < before["before_version"] and each.first_at < before["before_time"]:
+                    records.append({"of_application": each.application, "of_kind": each.kind, "of_name": each.name, **before})
+            if old_versions or records:
+                lock_environment(connection, share=True)  # a writer removes old versions too, and in another order
+            delete_old_versions(connection, old_versions)
+            if records:
+                connection.execute(_DELETE_RECORDS, records)
+        return None if last is None else Entry(*last)
+
+    def cap_at_database_time(self, now: datetime) -> datetime:
+        with self._database.read_only_connection() as connection:
+            return cap_at_database_time(connection, now)
+
+
+class HistoryExpiry(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: ExpiryRepository) -> None:
+        super().__init__(context)
+        self._repository = repository
+        self._after: Entry | None = None
+        self._pass_seconds = 0.0
+        # The seconds until the next call of `expire_batch`.
+        self.pause = MIN_PASS_PAUSE_SECONDS
+
+    async def expire_batch(self) -> None:
+        self.pause = MIN_PASS_PAUSE_SECONDS
+        # Without the keyring, the limits of a deleted application are unknown. After a rollback, people may need every version.
+        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.rollback.needed:
+            return
+        started = self._node.clock.monotonic()
+        try:
+            now = await self._executor(self._repository.cap_at_database_time, self._node.utc_now())
+            self._after = await self._executor(self._repository.expire_batch, self._after, now)
+        except DatabaseUnavailable:
+            return  # DatabasePoller reports this
+        seconds = self._node.clock.monotonic() - started
+        self._pass_seconds += seconds
+        if self._after is not None:
+            self.pause = BATCH_PAUSE_FACTOR * seconds
+        else:
+            self.pause, self._pass_seconds = max(MIN_PASS_PAUSE_SECONDS, PASS_PAUSE_FACTOR * self._pass_seconds), 0.0

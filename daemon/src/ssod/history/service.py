@@ -1,0 +1,235 @@
+"""Shows, brings back and destroys the versions of one configuration or mapping. Nothing here returns the values of a mapping."""
+
+from collections.abc import Collection
+from functools import partial
+from typing import NamedTuple
+
+from ssod.access.authorizer import Permit
+from ssod.applications.config_repository import config_not_found_error
+from ssod.applications.configs import DecryptedConfig
+from ssod.applications.repository import require_expected_version
+from ssod.common.ports import Call
+from ssod.common.replanner import Replanner
+from ssod.core.access import normalize_principal
+from ssod.core.history import WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
+from ssod.core.restore import Step, Target
+from ssod.db.clock import from_microseconds
+from ssod.db.records import Application, ConfigRecord
+from ssod.errors import Forbidden, MappingNotFound, RollbackRefused, VersionNotFound
+from ssod.history.repository import Entry, HistoryRepository
+from ssod.history.restorer import NOUNS, RestoredEntry, Restorer
+from ssod.node.context import ServiceBase, ServiceContext
+
+_RIGHT_TO_CHANGE: dict[EntryKind, str] = {"config": "change configuration", "mapping": "manage mappings"}
+
+
+class EntryHistory(NamedTuple):
+    """`versions` are newest first. The current one is the first, unless the entry is deleted."""
+
+    application: Application
+    entry: Entry
+    versions: list[Version]
+
+    @property
+    def current(self) -> int:
+        """0 if the entry is deleted."""
+        return self.versions[0].number if self.versions[0].state == "current" else 0
+
+    def command(self, verb: str) -> str:
+        return f"`ssoctl {self.entry.kind} {verb} {self.entry.application} {self.entry.name}`"
+
+    def find(self, number: int) -> Version | None:
+        return next((each for each in self.versions if each.number == number), None)
+
+    def require_kept(self, number: int) -> Version:
+        """Raises VersionNotFound with the reason."""
+        version = self.find(number)
+        if version is not None and version.state not in WHY_VERSION_IS_GONE:
+            return version
+        is_future = number > max(each.number for each in self.versions)
+        raise self.gone_error(
+            number, "does not exist" if is_future else WHY_VERSION_IS_GONE[version.state if version else "expired"]
+        )
+
+    def gone_error(self, number: int, why: str) -> VersionNotFound:
+        return VersionNotFound(
+            f"version {number} of {self.entry} {why}", next_step=f"choose another one from {self.command('history')}"
+        )
+
+
+class DestroyedVersions(NamedTuple):
+    destroyed: list[int]
+    same_values: list[int]
+
+
+class HistoryService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: HistoryRepository, restorer: Restorer) -> None:
+        super().__init__(context)
+        self._repository = repository
+        self._restorer = restorer
+        self._replanner = Replanner()
+
+    async def _authorize(self, call: Call, entry: Entry, right: str) -> tuple[Permit, Application]:
+        application = await self._authorizer.load_application(entry.application)
+        return self._authorizer.authorize(call, right, application, audit="later"), application
+
+    def _visible_since(self, permit: Permit, application: Application) -> int:
+        """Only environment-wide roles see the history of an earlier application with the same name."""
+        return 0 if self._authorizer.has_right(permit.caller, "read history", None) else application.created_at
+
+    async def _read(self, permit: Permit, application: Application, entry: Entry) -> EntryHistory:
+        """Raises ConfigNotFound or MappingNotFound if the entry has never existed."""
+        for spelling in dict.fromkeys((entry, entry._replace(name=normalize_principal(entry.name)))):
+            if versions := await self._executor(
+                self._repository.list_versions, application, spelling, self._visible_since(permit, application)
+            ):
+                return EntryHistory(application, spelling, versions)
+        if entry.kind == "config":
+            raise config_not_found_error(entry.application, entry.name)
+        raise MappingNotFound(
+            f"application {entry.application} has no mapping of {entry.name}, and no history of one",
+            next_step=f"see `ssoctl changes {entry.application}`",
+        )
+
+    async def history(self, call: Call, entry: Entry) -> EntryHistory:
+        permit, application = await self._authorize(call, entry, "read history")
+        permit.audit("read history", str(entry))
+        return await self._read(permit, application, entry)
+
+    async def config_versions(self, call: Call, application_name: str, name: str) -> EntryHistory:
+        """Like `history`, for all who may list configurations. Do not show them who has made a change."""
+        entry = Entry(application_name, "config", name)
+        return await self._read(*await self._authorize(call, entry, "list configuration"), entry)
+
+    async def deleted_config_names(self, call: Call, application_name: str) -> list[str]:
+        permit, application = await self._authorize(call, Entry(application_name, "config", ""), "list configuration")
+        return await self._executor(
+            self._repository.list_deleted_configs, application.name, self._visible_since(permit, application)
+        )
+
+    async def changes(self, call: Call, application_name: str | None, since: int, until: int, limit: int) -> list[ChangeRecord]:
+        """Up to `limit` changes, newest first. Environment-wide roles also get those of deleted applications."""
+        application = None
+        if application_name is not None and not self._authorizer.has_right(call.caller, "read history", None):
+            application = await self._authorizer.load_application(application_name)
+        self._authorizer.authorize(call, "read history", application, audit=("read history", application_name or ""))
+        since = max(since, application.created_at if application else 0)
+        return await self._executor(self._repository.list_changes, application_name, since, until, limit)
+
+    async def get_config_version(
+        self, call: Call, application_name: str, name: str, number: int, *, reveal: bool
+    ) -> DecryptedConfig:
+        """Raises VersionNotFound. Masked values are there only with `reveal`."""
+        entry = Entry(application_name, "config", name)
+        permit, application = await self._authorize(call, entry, "read old versions")
+        if reveal:
+            self._authorizer.require_application_enabled(application)
+        self._authorizer.require_sso_enabled()
+        key_id = self._node.keyring_for_decryption().current.id.hex()
+        history = await self._read(permit, application, entry)
+        version = history.require_kept(number)
+        permit.audit(f"{'reveal' if reveal else 'read'} old version", f"{entry} version {number}", key_id)
+        content = await self._executor(self._repository.read_version, application, entry, version)
+        if content is None:
+            raise history.gone_error(number, WHY_VERSION_IS_GONE["unreadable"])
+        if content.created_at != application.created_at and not self._authorizer.has_right(call.caller, "change application", None):
+            raise Forbidden(
+                f"version {number} of {entry} belongs to an earlier application with this name",
+                next_step="ask an affiliate administrator",
+            )
+        masked = sorted(content.values.keys() - {field.name for field in application.fields if not field.masked})
+        values = {field: value for field, value in sorted(content.values.items()) if reveal or field not in masked}
+        record = ConfigRecord(application.name, name, number, from_microseconds(content.updated_at), {})
+        return DecryptedConfig(record, values, masked, "", None)
+
+    async def rollback(self, call: Call, entry: Entry, to: int | None, if_version: int | None, *, dry_run: bool) -> RestoredEntry:
+        """Make a new version with the content of the version `to`, or else of the one before the current one."""
+
+        async def attempt() -> RestoredEntry:
+            permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+            history = await self._read(permit, application, entry)
+            require_expected_version(f"{NOUNS[entry.kind]} {entry}", history.current, if_version)
+            if to is None and not history.current:
+                raise RollbackRefused(f"{entry} is deleted", next_step=f"bring it back with {history.command('undelete')}")
+            number = to or max(history.current, *(each.number + 1 for each in history.versions[1:]), 0) - 1
+            if not number:
+                raise RollbackRefused(f"{entry} has no earlier version", next_step="write the right values, or delete it")
+            return await self._restore(permit, history, number, dry_run=dry_run)
+
+        # The version before depends on the current one, so the caller must decide again if that changes.
+        return await (self._replanner.run(attempt) if to is not None and if_version is None else attempt())
+
+    async def undelete(self, call: Call, entry: Entry, *, dry_run: bool) -> RestoredEntry:
+        """Bring back the deleted version. If the entry is not deleted, do nothing."""
+        return await self._replanner.run(partial(self._undelete, call, entry, dry_run=dry_run))
+
+    async def _undelete(self, call: Call, entry: Entry, *, dry_run: bool) -> RestoredEntry:
+        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        history = await self._read(permit, application, entry)
+        if history.current:
+            return RestoredEntry(entry.kind, Step(history.entry.name, "none", history.current, 0), history.current)
+        return await self._restore(permit, history, history.versions[0].number, dry_run=dry_run)
+
+    async def _restore(self, permit: Permit, history: EntryHistory, number: int, *, dry_run: bool) -> RestoredEntry:
+        self._node.keyring_for_decryption()  # without it, every version looks unreadable
+        history.require_kept(number)
+        entry, deletion = history.entry, history.versions[0].deleted
+        target = Target(
+            entry.name, number, is_disabled_by_user=deletion is not None and deletion.caller == entry.name, expected=history.current
+        )
+        (restored,) = await self._restorer.restore(permit, history.application, entry.kind, [target], None, dry_run=dry_run)
+        if restored.step.problem is not None:
+            raise RollbackRefused(
+                f"{entry} cannot be brought back: {restored.step.problem}", next_step=f"see {history.command('history')}"
+            )
+        return restored
+
+    async def mark_old_config_versions(self, call: Call, entry: Entry, numbers: Collection[int], *, deleted: bool) -> None:
+        """Delete or undelete versions that are not the newest, as OpenBao's clients do. They stay in the history."""
+        permit, application = await self._authorize(call, entry, "change configuration")
+        history = await self._read(permit, application, entry)
+        wanted = [
+            each.number
+            for each in history.versions[1:]
+            if each.number in numbers and each.state == ("kept" if deleted else "deleted")
+        ]
+        for number in wanted:
+            permit.audit(f"{'delete' if deleted else 'undelete'} old version", f"{entry} version {number}")
+        if wanted:
+            await self._executor(
+                self._repository.mark_old_versions, entry, "delete" if deleted else "undelete", wanted, self._author(permit)
+            )
+
+    async def destroy(
+        self, call: Call, entry: Entry, numbers: Collection[int] | None, *, dry_run: bool, like_openbao: bool = False
+    ) -> DestroyedVersions:
+        """Remove versions for good, or all if `numbers` is None. Refuses the current version, and one that has never existed. With
+        `like_openbao`, it deletes the entry for the former, and ignores the latter.
+        """
+        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        history = await self._read(permit, application, entry)
+        entry, stored = (
+            history.entry,
+            {each.number for each in history.versions if each.state not in {"destroyed", "expired", "missing"}},
+        )
+        numbers = stored if numbers is None else numbers
+        if not like_openbao and history.current in numbers:
+            raise RollbackRefused(
+                f"version {history.current} is the current version of {entry}, and nothing was destroyed",
+                next_step="first write the new values, or delete it",
+            )
+        if not like_openbao and max(numbers, default=0) > max(each.number for each in history.versions):
+            raise history.gone_error(max(numbers), "does not exist, and nothing was destroyed")
+        destroyed, same_values = sorted(stored.intersection(numbers)), []
+        if destroyed and entry.kind == "config" and not like_openbao:
+            permit.audit("compare old versions", str(entry), self._node.keyring_for_decryption().current.id.hex())
+            public = {field.name for field in application.fields if not field.masked}
+            found = await self._executor(self._repository.find_same_values, application, entry, destroyed, public)
+            same_values = [number for number in found if number in stored]
+        if destroyed and not dry_run:
+            for number in destroyed:
+                permit.audit("destroy version", f"{entry} version {number}")
+            destroyed = await self._executor(
+                self._repository.destroy, entry, destroyed, self._author(permit), include_current=like_openbao
+            )
+        return DestroyedVersions(destroyed, same_values)

@@ -1,0 +1,83 @@
+"""Answers about the history: versions, changes, and what a rollback does. Their times have microseconds."""
+
+from typing import Annotated
+
+from ssod.core.history import Action, EntryKind, HistoryLimits, VersionState
+from ssod.core.restore import StepAction
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Time
+
+
+class RecordedChange(ApiAnswer, frozen=True, kw_only=True):
+    """`fields` are the names of what has changed. `restored` is the old version that came back."""
+
+    time: Time
+    application: str
+    kind: Annotated[EntryKind, EXTENSIBLE_ENUM_MARKER]
+    name: str
+    action: Annotated[Action, EXTENSIBLE_ENUM_MARKER]
+    version: int
+    restored: int | None
+    caller: str
+    server: str
+    fields: list[str]
+
+
+class RecordedChanges(ApiAnswer, frozen=True, kw_only=True):
+    """The changes, newest first. To get the next page, send `next` as the parameter `after`."""
+
+    changes: list[RecordedChange]
+    next: str | None
+
+
+class HistoryVersion(ApiAnswer, frozen=True, kw_only=True):
+    """`written` is null if a server without history has written the version."""
+
+    version: int
+    state: Annotated[VersionState, EXTENSIBLE_ENUM_MARKER]
+    written: RecordedChange | None
+    deleted: RecordedChange | None
+    destroyed: RecordedChange | None
+
+
+class History(ApiAnswer, frozen=True, kw_only=True):
+    """The versions of a configuration or mapping, newest first."""
+
+    application: str
+    name: str
+    limits: HistoryLimits
+    versions: list[HistoryVersion]
+
+
+class Restored(ApiAnswer, frozen=True, kw_only=True):
+    """What happens to one entry. It gets the content of the version `restored`, and is then at `version`. In a dry run, `version`
+    is the present one, or 0. `left_out` are old values whose fields the application no longer has. `problem` explains a skip.
+    """
+
+    kind: Annotated[EntryKind, EXTENSIBLE_ENUM_MARKER]
+    name: str
+    action: Annotated[StepAction, EXTENSIBLE_ENUM_MARKER]
+    restored: int | None
+    version: int
+    fields: list[str]
+    left_out: list[str]
+    problem: str | None
+
+
+class RestoredApplication(ApiAnswer, frozen=True, kw_only=True):
+    """One page of a rollback or an undelete. `changes` describes what happens to the definition and to grants, and `problems` what
+    of them cannot come back. `entries` leaves out those that stay as they are. Repeat the request with `next` as `after`.
+    """
+
+    changes: list[str]
+    problems: list[str]
+    entries: list[Restored]
+    next: str | None
+
+
+class Destroyed(ApiAnswer, frozen=True, kw_only=True):
+    """`destroyed` leaves out versions that were gone already. `same_values` are the other versions of a configuration that have one
+    of their masked values.
+    """
+
+    destroyed: list[int]
+    same_values: list[int]
