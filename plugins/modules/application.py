@@ -112,6 +112,21 @@ options:
           - Whether servers may keep an encrypted copy of its credentials, for the time when the database is lost. This is the default for a
             new application.
         type: bool
+  history:
+    description:
+      - How much the history keeps of its configurations and mappings. A limit that you leave out stays as it is.
+      - Lower limits can remove old versions for good, see O(data_loss).
+    type: dict
+    suboptions:
+      versions:
+        description:
+          - How many versions of each configuration or mapping are kept, including the current one. The default for a new application is 10.
+          - With V(0), the history keeps no values, not even those of a deleted entry.
+        type: int
+      days:
+        description:
+          - For how many days a deleted entry is kept. The default for a new application is 30.
+        type: int
   state:
     description:
       - Whether the application exists.
@@ -120,8 +135,9 @@ options:
     default: present
   data_loss:
     description:
-      - What to do if stored data would be lost. That can happen with O(state=absent), when you remove a field, or with another O(type).
-      - V(refuse) fails and names the data. V(accept) deletes the data, and you cannot get it back.
+      - What to do if stored data would be deleted. That can happen with O(state=absent), when you remove a field, with another O(type), or
+        with lower limits in O(history).
+      - V(refuse) fails and names the data. V(accept) deletes the data. You can get it back only while the O(history) keeps it.
     type: str
     choices: [refuse, accept]
     default: refuse
@@ -158,6 +174,9 @@ EXAMPLES = r"""
     flags:
       tickets_allowed: true
       ticket_timeout: 60
+    history:
+      versions: 3
+      days: 7
 
 - name: The application and its data are deleted
   holdfast.sso.application:
@@ -205,6 +224,9 @@ application:
     flags:
       description: Further settings.
       type: dict
+    history:
+      description: The limits of its history, C(versions) and C(days). It is missing if this version of C(ssod) keeps no history.
+      type: dict
     version:
       description: A number that rises with each change. In check mode, the number before the change.
       type: int
@@ -218,7 +240,7 @@ plan:
       type: list
       elements: str
     destroys:
-      description: The stored data that is lost.
+      description: The stored data that is deleted.
       type: list
       elements: str
 """
@@ -257,6 +279,7 @@ SPEC: dict[str, t.Any] = {
             "credential_cache": {"type": "bool"},
         },
     },
+    "history": {"type": "dict", "options": {"versions": {"type": "int"}, "days": {"type": "int"}}},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
     "data_loss": {"type": "str", "choices": ["refuse", "accept"], "default": "refuse"},
 }
@@ -276,9 +299,10 @@ def application_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[st
     """
     body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in APPLICATION_BODY_DEFAULTS.items()}
     body.update({name: params[name] for name in OPTIONAL_APPLICATION_FIELDS if params[name] is not None})
-    flags = {name: value for name, value in (params["flags"] or {}).items() if value is not None}
-    if flags:
-        body["flags"] = flags
+    for option in ("flags", "history"):
+        given = {name: value for name, value in (params[option] or {}).items() if value is not None}
+        if given:  # an older ssod refuses `history`, even if it is empty
+            body[option] = given
     return {**body, "data_loss": params["data_loss"], "if_version": before.get("version", 0)}
 
 

@@ -69,7 +69,7 @@ options:
     type: bool
   state:
     description:
-      - Whether the mapping exists. You cannot get deleted credentials back.
+      - Whether the mapping exists. You can get a deleted mapping back only while the application's history keeps it.
     type: str
     choices: [present, absent]
     default: present

@@ -391,7 +391,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         if body.get("if_version", version) != version:
             raise Problem(409, "version-conflict")
         given_fields = {field: body[field] for field in before if field in body}
-        desired = {**before, **given_fields, "flags": {**before["flags"], **body.get("flags", {})}}
+        desired = {**before, **given_fields, **{group: {**before[group], **body.get(group, {})} for group in ("flags", "history")}}
         if desired["enabled"] and not desired["users"] and not desired["administrators"]:
             raise Problem(422, "application-incomplete", conditions=["nobody may use it"])
         plan = {
@@ -520,6 +520,7 @@ NEW_APPLICATION: dict[str, t.Any] = {
         "ticket_timeout": 120,
         "credential_cache": True,
     },
+    "history": {"versions": 10, "days": 30},
 }
 
 

@@ -54,6 +54,7 @@ def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
         {"users": []},
         {"type": "group"},
         {"flags": {"ticket_timeout": 60}},
+        {"history": {"days": 90}},
         {"administrators": ["group:admins"]},
         {"fields": [{"name": "host"}, {"name": "password"}]},
         {"fields": [{"name": "host"}, {"name": "password", "masked": True}, {"name": "port"}]},
@@ -65,11 +66,27 @@ def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, changes: dict[str, t.A
     """An empty value is also a change. The module sends the version that it has read, so that ssod can refuse to overwrite a newer one."""
     before = ssod.state["applications"]["payroll"]
     _predicted, result = rig.assert_idempotent("application", name="payroll", **changes)
-    kept = {"description", "contact", "enabled", "administrators", "users", "fields", "type", "flags"} - set(changes)
+    kept = {"description", "contact", "enabled", "administrators", "users", "fields", "type", "flags", "history"} - set(changes)
     assert {name: result["application"][name] for name in kept} == {name: before[name] for name in kept}
     assert result["application"]["version"] == 2
     put = next(body for method, _target, body in ssod.calls if method == "PUT")
     assert put["if_version"] == 1
+
+
+@pytest.mark.usefixtures("payroll")
+def test_history_limit_of_zero_is_set_and_the_other_limit_stays(rig: Rig) -> None:
+    predicted, result = rig.assert_idempotent("application", name="payroll", history={"versions": 0})
+    assert predicted["diff"]["before"]["history"] == {"versions": 10, "days": 30}
+    assert predicted["diff"]["after"]["history"] == result["application"]["history"] == {"versions": 0, "days": 30}
+    assert rig.run("application_info", name="payroll")["applications"][0]["history"] == {"versions": 0, "days": 30}
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize("options", [{}, {"history": {}}])
+def test_history_is_not_sent_unless_a_limit_is_given(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
+    """An older ssod refuses a request with `history`."""
+    assert rig.run("application", name="payroll", description="Salaries", **options).changed
+    assert {"history" in body for method, _target, body in ssod.calls if method == "PUT"} == {False}
 
 
 @pytest.mark.usefixtures("payroll")
