@@ -108,7 +108,7 @@ class HistoryRoutes(RouteGroup):
         query=_DRY_RUN,
         problems=(*_CONFIG_ERRORS, *_RESTORE_ERRORS),
     )
-    async def roll_back_config(self, request: Request, body: RollbackBody) -> schemas.Restored:
+    async def roll_back_config(self, request: Request, body: RollbackBody) -> schemas.RestoredEntry:
         return await self._roll_back(request, "config", body)
 
     @route(
@@ -119,7 +119,7 @@ class HistoryRoutes(RouteGroup):
         query=_DRY_RUN,
         problems=(*_CONFIG_ERRORS, *_RESTORE_ERRORS),
     )
-    async def undelete_config(self, request: Request, _body: Empty) -> schemas.Restored:
+    async def undelete_config(self, request: Request, _body: Empty) -> schemas.RestoredEntry:
         return await self._undelete(request, "config")
 
     @route(
@@ -151,7 +151,7 @@ class HistoryRoutes(RouteGroup):
         query=_DRY_RUN,
         problems=(*_MAPPING_ERRORS, *_RESTORE_ERRORS, ExternalIdTaken),
     )
-    async def roll_back_mapping(self, request: Request, body: RollbackBody) -> schemas.Restored:
+    async def roll_back_mapping(self, request: Request, body: RollbackBody) -> schemas.RestoredEntry:
         return await self._roll_back(request, "mapping", body)
 
     @route(
@@ -162,7 +162,7 @@ class HistoryRoutes(RouteGroup):
         query=_DRY_RUN,
         problems=(*_MAPPING_ERRORS, *_RESTORE_ERRORS, ExternalIdTaken),
     )
-    async def undelete_mapping(self, request: Request, _body: Empty) -> schemas.Restored:
+    async def undelete_mapping(self, request: Request, _body: Empty) -> schemas.RestoredEntry:
         return await self._undelete(request, "mapping")
 
     @route(
@@ -214,11 +214,11 @@ class HistoryRoutes(RouteGroup):
         ]
         return schemas.History(application=application.name, name=entry.name, limits=application.history, versions=answers)
 
-    async def _roll_back(self, request: Request, kind: EntryKind, body: RollbackBody) -> schemas.Restored:
+    async def _roll_back(self, request: Request, kind: EntryKind, body: RollbackBody) -> schemas.RestoredEntry:
         entry, dry_run = _entry(request, kind), request.query_flag("dry_run")
         return _restored_answer(await self._history.rollback(request.call, entry, body.to, body.if_version, dry_run=dry_run))
 
-    async def _undelete(self, request: Request, kind: EntryKind) -> schemas.Restored:
+    async def _undelete(self, request: Request, kind: EntryKind) -> schemas.RestoredEntry:
         return _restored_answer(
             await self._history.undelete(request.call, _entry(request, kind), dry_run=request.query_flag("dry_run"))
         )
@@ -256,9 +256,9 @@ def _change_answer(record: ChangeRecord) -> schemas.RecordedChange:
     )
 
 
-def _restored_answer(entry: RestoredEntry) -> schemas.Restored:
+def _restored_answer(entry: RestoredEntry) -> schemas.RestoredEntry:
     step = entry.step
-    return schemas.Restored(
+    return schemas.RestoredEntry(
         kind=entry.kind,
         name=step.name,
         action=step.action,

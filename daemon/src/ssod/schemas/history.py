@@ -48,7 +48,7 @@ class History(ApiAnswer, frozen=True, kw_only=True):
     versions: list[HistoryVersion]
 
 
-class Restored(ApiAnswer, frozen=True, kw_only=True):
+class RestoredEntry(ApiAnswer, frozen=True, kw_only=True):
     """What happens to one entry. It gets the content of the version `restored`, and is then at `version`. In a dry run, `version`
     is the present one, or 0. `left_out` are old values whose fields the application no longer has. `problem` explains a skip.
     """
@@ -70,7 +70,7 @@ class RestoredApplication(ApiAnswer, frozen=True, kw_only=True):
 
     changes: list[str]
     problems: list[str]
-    entries: list[Restored]
+    entries: list[RestoredEntry]
     next: str | None
 
 
