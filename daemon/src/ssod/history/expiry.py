@@ -122,7 +122,7 @@ class HistoryExpiry(ServiceBase):
     async def expire_batch(self) -> None:
         self.pause = MIN_PASS_PAUSE_SECONDS
         # Without the keyring, the limits of a deleted application are unknown. After a rollback, people may need every version.
-        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.rollback.needed:
+        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.rollback.losses:
             return
         started = self._node.clock.monotonic()
         try:

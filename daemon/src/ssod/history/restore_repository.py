@@ -169,7 +169,7 @@ def _read_candidates(
     envelopes: dict[str, bytes | None] = {}
     for version in {wanted[name] for name in names if name in sizes}:
         same_version = (_OLD.version == version) & _OLD.name.in_([name for name in names if wanted[name] == version])
-        envelopes |= dict(connection.execute(select(_OLD.name, _OLD.envelope).where(of_application, same_version)).tuples().all())
+        envelopes |= dict(connection.execute(select(_OLD.name, _OLD.envelope).where(of_application, same_version)).all())
     live, newest = (
         read_entries(connection, kind, application.name, names),
         read_newest_versions(connection, application.name, kind, names),

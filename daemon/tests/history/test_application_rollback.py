@@ -1,0 +1,176 @@
+"""An application comes back as it was: its definition, its grants and its data."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import UTC, datetime
+
+import pytest
+from history_fixtures import FIELDS, OWNER, USER, Scenario, config, define, load, now, read, roll_back, write
+from simulation import ADMIN, Host
+from sqlalchemy import update
+
+from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DELETION_START_CURSOR
+from ssod.db import schema as t
+from ssod.db.records import UnitCredential
+from ssod.errors import Forbidden, RollbackRefused
+from ssod.history.application_rollback import PAGE_ENTRIES, RollbackPage
+from ssod.mappings.service import MappingSpec
+from ssod.unit_credentials.repository import UnitCredentialRepository
+
+OnServers = Callable[[Scenario], None]
+GRANT = UnitCredential("job.service", "key", "store", "in", "password")
+
+
+def actions(page: RollbackPage) -> dict[str, str]:
+    return {each.step.name: each.step.action for each in page.entries}
+
+
+async def accounts(host: Host) -> dict[str, str]:
+    return {each.principal: each.external_id for each in await host.mappings.list_page(OWNER, "people", "", 5000, None)}
+
+
+def test_rollback_undoes_a_bad_run_and_a_second_one_changes_nothing(on_servers: OnServers) -> None:
+    """The dry run names the same steps, and changes nothing."""
+
+    async def scenario(m1: Host, s1: Host) -> None:
+        grants = UnitCredentialRepository(m1.database)
+        await write(m1, "in", {"host": "h", "password": "right"})
+        for name in ("deleted", "untouched"):
+            await write(m1, name, {"host": name})
+        grants.put(GRANT, dry_run=False)
+        time = now()
+        await define(m1, "store", fields=FIELDS[:1], users=("user:eve",))
+        await write(m1, "in", {"host": "wrong"})
+        await write(m1, "added", {"host": "h"})
+        await m1.config_writer.delete(OWNER, "store", "deleted", dry_run=False)
+        plan = await roll_back(s1, "store", time, dry_run=True)
+        assert await read(s1, "in") == (3, {"host": "wrong"})
+        done = await roll_back(s1, "store", time)
+        assert actions(plan) == actions(done) == {"added": "delete", "deleted": "undelete", "in": "rollback"}
+        assert plan.changes == done.changes
+        assert "user:ann is added to the users" in done.changes
+        assert [await read(s1, name) for name in ("in", "deleted", "untouched", "added")] == [
+            (4, {"host": "h", "password": "right"}),
+            (1, {"host": "deleted"}),
+            (1, {"host": "untouched"}),
+            None,
+        ]
+        assert grants.list_grants("store") == [GRANT]
+        assert await roll_back(s1, "store", time) == ([], [], [], None)
+
+    on_servers(scenario)
+
+
+def test_administrator_of_an_application_rolls_back_its_data_but_not_its_definition(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        before_definition = now()
+        await define(m1, "store", contact="new")
+        before_write = now()
+        await write(m1, "in", {"host": "h"})
+        with pytest.raises(Forbidden):
+            await roll_back(m1, "store", before_definition, OWNER)
+        with pytest.raises(Forbidden):
+            await roll_back(m1, "store", before_write, USER)
+        assert actions(await roll_back(m1, "store", before_write, OWNER)) == {"in": "delete"}
+        with pytest.raises(RollbackRefused, match="did not exist"):
+            await roll_back(m1, "store", 1)
+
+    on_servers(scenario)
+
+
+def test_accounts_that_a_load_has_shifted_come_back_across_pages(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        count = PAGE_ENTRIES["mapping"] + 2
+        right = {f"user:u{n:04}": f"account{n}" for n in range(count)}
+        await load(m1, right, "right")
+        time = now()
+        await load(m1, {f"user:u{n:04}": f"account{(n - 1) % count}" for n in range(count)}, "wrong")
+        assert actions(await roll_back(m1, "people", time)) == dict.fromkeys(right, "rollback")
+        assert await accounts(m1) == right
+        assert len(await m1.mappings.list_page(OWNER, "people", "", 10, f"account{count - 2}")) == 1
+
+    on_servers(scenario)
+
+
+def test_rollback_keeps_what_a_user_has_changed_and_names_what_it_skips(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await load(m1, {"user:ann": "a", "user:bob": "b", "user:cy": "c"}, "right")
+        time = now()
+        await load(m1, {"user:bob": "c", "user:cy": "x"}, "wrong")
+        await m1.mappings.put_own(USER, "people", MappingSpec("user:ann", "b", credentials={"password": "own"}), dry_run=False)
+        assert {each.step.name: each.step.problem for each in (await roll_back(m1, "people", time)).entries} == {
+            "user:ann": "its own user has changed it since",
+            "user:bob": "b is now the account of user:ann",
+            "user:cy": "c is now the account of user:bob",
+        }
+        assert (await m1.credentials.look_up_own(USER, "people")).credentials == {"password": "own"}
+
+    on_servers(scenario)
+
+
+def test_rollback_names_destroyed_versions_and_writes_of_a_server_without_history(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        for name in ("destroyed", "gap"):
+            await write(m1, name, {"host": "right"})
+        time = now()
+        await write(m1, "destroyed", {"host": "wrong"})
+        await m1.history.destroy(OWNER, config("destroyed"), [1], dry_run=False)
+        with m1.database.transaction() as connection:
+            connection.execute(update(t.config).filter_by(name="gap").values(version=2, updated_at=datetime.now(UTC)))
+        page = await roll_back(m1, "store", time)
+        assert actions(page) == {"destroyed": "skip"}
+        assert [each.partition(",")[0] for each in page.problems] == ["configuration gap: the history has a gap"]
+
+    on_servers(scenario)
+
+
+def test_undelete_brings_back_only_what_was_deleted_with_the_application(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        grants = UnitCredentialRepository(m1.database)
+        for name in ("in", "earlier", "later"):
+            await write(m1, name, {"password": name})
+        grants.put(GRANT, dry_run=False)
+        await m1.config_writer.delete(OWNER, "store", "earlier", dry_run=False)
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        with pytest.raises(Forbidden):
+            await roll_back(m1, "store", None, OWNER)
+        assert actions(await roll_back(m1, "store", None)) == {"in": "undelete", "later": "undelete"}
+        assert grants.list_grants("store") == [GRANT]
+        assert (await m1.configs.get(USER, "store", "in", reveal=True)).properties == {"password": "in"}
+        await m1.config_writer.delete(OWNER, "store", "later", dry_run=False)
+        assert await roll_back(m1, "store", None) == ([], [], [], None)
+
+    on_servers(scenario)
+
+
+def test_application_that_was_created_again_is_replaced_only_by_a_rollback(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await write(m1, "in", {"password": "right"})
+        time = now()
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await define(m1, "store")
+        with pytest.raises(RollbackRefused, match="created again"):
+            await roll_back(m1, "store", None)
+        with pytest.raises(Forbidden):
+            await roll_back(m1, "store", time, OWNER)
+        await roll_back(m1, "store", time)
+        await write(m1, "in", {"password": "new"})
+        assert (await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)).properties == {"password": "right"}
+
+    on_servers(scenario)
+
+
+def test_interrupted_deletion_of_a_large_application_is_undone_whole(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        right = {f"user:u{n:04}": f"account{n}" for n in range(DELETION_BATCH_ROWS + 1)}
+        await load(m1, right, "right")
+        repository = m1.application_repository
+        assert not repository.delete("people", with_data=True)
+        after_configs = repository.delete_batch("people", DELETION_START_CURSOR)
+        assert after_configs is not None
+        repository.delete_batch("people", after_configs)
+        assert actions(await roll_back(m1, "people", None)) == dict.fromkeys(right, "undelete")
+        assert await accounts(m1) == right
+
+    on_servers(scenario)

@@ -1,0 +1,183 @@
+"""Seeded sequences of all operations give the same versions and values as a simple model, on SQLite and PostgreSQL."""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+import pytest
+from history_fixtures import OWNER, Scenario, config, define, expire, now, read, roll_back, write
+from simulation import ADMIN, START_TIME, Host
+from sqlalchemy import select
+
+from ssod.db import schema as t
+from ssod.db.records import BackupRecord
+from ssod.errors import ConfigNotFound, RollbackRefused, VersionConflict, VersionNotFound
+
+KEPT_VERSIONS, STEPS, NAMES = 4, 120, ("a", "b", "c")
+Values = dict[str, str]
+
+
+@dataclass
+class ModelEntry:
+    """`values` has the current version and the kept ones."""
+
+    newest: int = 0
+    is_live: bool = False
+    values: dict[int, Values] = field(default_factory=dict)
+
+    @property
+    def current(self) -> int:
+        return self.newest if self.is_live else 0
+
+    def write(self, values: Values) -> None:
+        if not self.is_live or self.values[self.newest] != values:
+            self.newest, self.is_live = self.newest + 1, True
+            self.values = {n: each for n, each in self.values.items() if n > self.newest - KEPT_VERSIONS} | {self.newest: values}
+
+    def restore(self, version: int) -> None:
+        if version == self.newest:
+            self.is_live = True
+        else:
+            self.write(self.values[version])
+
+
+class Model:
+    def __init__(self, master: Host, other: Host, seed: int) -> None:
+        self.master, self.hosts, self.chance = master, (master, other), random.Random(seed)  # noqa: S311  seeded
+        self.entries = {name: ModelEntry() for name in NAMES}
+        self.checkpoint: tuple[int, dict[str, int]] = now(), dict.fromkeys(NAMES, 0)
+        self.done: Counter[str] = Counter()
+
+    def some_values(self) -> Values:
+        return {name: self.chance.choice("xyz") for name in self.chance.sample(["host", "password"], self.chance.randint(1, 2))}
+
+    def some_version(self, entry: ModelEntry) -> int:
+        return self.chance.randint(max(1, entry.newest - KEPT_VERSIONS), entry.newest + 1)
+
+    async def write(self, host: Host, name: str, entry: ModelEntry) -> None:
+        values, merge = self.some_values(), self.chance.random() < 0.3
+        entry.write((entry.values[entry.newest] if merge and entry.is_live else {}) | values)
+        assert await write(host, name, values, merge=merge) == entry.newest
+
+    async def write_if_version(self, host: Host, name: str, entry: ModelEntry) -> None:
+        values, expected = self.some_values(), self.chance.choice([0, 1, entry.newest])
+        if expected == entry.current:
+            entry.write(values)
+            assert await write(host, name, values, if_version=expected) == entry.newest
+        else:
+            with pytest.raises(VersionConflict):
+                await write(host, name, values, if_version=expected)
+
+    async def delete(self, host: Host, name: str, entry: ModelEntry) -> None:
+        if entry.is_live:
+            assert await host.config_writer.delete(OWNER, "store", name, dry_run=False) == entry.newest
+            entry.is_live = False
+
+    async def undelete(self, host: Host, name: str, entry: ModelEntry) -> None:
+        if entry.newest in entry.values:
+            assert (await host.history.undelete(OWNER, config(name), dry_run=False)).version == entry.newest
+            entry.is_live = True
+        else:
+            with pytest.raises(VersionNotFound if entry.newest else ConfigNotFound):
+                await host.history.undelete(OWNER, config(name), dry_run=False)
+
+    async def rollback(self, host: Host, name: str, entry: ModelEntry) -> None:
+        version = self.some_version(entry)
+        if version in entry.values:
+            entry.restore(version)
+            assert (await host.history.rollback(OWNER, config(name), version, None, dry_run=False)).version == entry.newest
+        else:
+            with pytest.raises(VersionNotFound if entry.newest else ConfigNotFound):
+                await host.history.rollback(OWNER, config(name), version, None, dry_run=False)
+
+    async def destroy(self, host: Host, name: str, entry: ModelEntry) -> None:
+        version = self.some_version(entry)
+        if version == entry.current:
+            with pytest.raises(RollbackRefused):
+                await host.history.destroy(OWNER, config(name), [version], dry_run=False)
+        elif version <= entry.newest:
+            result = await host.history.destroy(OWNER, config(name), [version], dry_run=False)
+            assert result.destroyed == ([version] if entry.values.pop(version, None) else [])
+
+    async def rotate(self, *_: object) -> None:
+        master = self.master
+        current = master.environment.read().current_key_id
+        await master.rotation.prepare_next_secret(ADMIN)
+        assert current is not None and master.node.keyring is not None
+        backup = BackupRecord(f"{self.done['rotate']:064}", current, START_TIME, "m1:/backup", "passphrase")
+        master.environment.record_backup("m1", master.node.state.epoch, backup, frozenset(master.node.keyring.keys))
+        await master.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
+        await self.hosts[1].ha.fetcher.refresh_now()
+
+    async def prune(self, *_: object) -> None:
+        """Re-encrypt everything or only a part. The prune must keep exactly the secrets that a version needs."""
+        is_complete = self.chance.random() < 0.5
+        batch = await self.master.rotation.re_encrypt(ADMIN, None, 4)
+        while is_complete and batch.last is not None:
+            batch = await self.master.rotation.re_encrypt(ADMIN, batch.last, 4)
+        result = await self.master.rotation.prune(ADMIN, 0, 0, dry_run=False)
+        assert not (is_complete and result.kept)
+        self.done["pruned secrets"] += len(result.pruned)
+        await self.hosts[1].ha.fetcher.refresh_now()
+
+    async def expire(self, *_: object) -> None:
+        days = self.chance.choice([29, 31])
+        expire(self.master, days)
+        if days == 31:
+            for entry in self.entries.values():
+                entry.values = entry.values if entry.is_live else {}
+            await self.set_checkpoint()  # the records of changes before it may be gone
+
+    async def set_checkpoint(self, *_: object) -> None:
+        self.checkpoint = now(), {name: entry.current for name, entry in self.entries.items()}
+
+    async def roll_back_application(self, host: Host, *_: object) -> None:
+        time, versions = self.checkpoint
+        lost = {name for name, version in versions.items() if version and version not in self.entries[name].values}
+        skipped = {each.step.name for each in (await roll_back(host, "store", time)).entries if each.step.action == "skip"}
+        assert skipped <= lost
+        for name, entry in self.entries.items():
+            if not versions[name]:
+                entry.is_live = False
+            elif name not in lost:
+                entry.restore(versions[name])
+
+    async def delete_and_undelete_application(self, host: Host, *_: object) -> None:
+        await host.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await roll_back(host, "store", None)
+        await self.set_checkpoint()
+
+    async def step(self) -> None:
+        weights = {"write": 10, "write_if_version": 3, "delete": 4, "undelete": 3, "rollback": 4, "destroy": 3, "rotate": 2}
+        weights |= {"prune": 2, "expire": 1, "set_checkpoint": 1, "roll_back_application": 2, "delete_and_undelete_application": 1}
+        (operation,), name = self.chance.choices(list(weights), list(weights.values())), self.chance.choice(NAMES)
+        await getattr(self, operation)(self.chance.choice(self.hosts), name, self.entries[name])
+        self.done[operation] += 1
+
+    async def compare(self) -> None:
+        host = self.chance.choice(self.hosts)
+        with host.database.read_only_connection() as connection:
+            stored = connection.execute(select(t.old_version.c.name, t.old_version.c.version).filter_by(kind="config")).all()
+        assert set(map(tuple, stored)) == {(name, n) for name, e in self.entries.items() for n in e.values if n != e.current}
+        for name, entry in self.entries.items():
+            assert await read(host, name) == ((entry.newest, entry.values[entry.newest]) if entry.is_live else None)
+        name = self.chance.choice(NAMES)
+        for version, values in self.entries[name].values.items():
+            assert (await host.history.get_config_version(OWNER, "store", name, version, reveal=True)).properties == values
+
+
+@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (3, 4))])
+def test_history_behaves_like_the_model(on_servers: Callable[[Scenario], None], seed: int) -> None:
+    async def scenario(master: Host, other: Host) -> None:
+        await define(master, "store", history={"versions": KEPT_VERSIONS})
+        model = Model(master, other, seed)
+        for _ in range(STEPS):
+            await model.step()
+            await model.compare()
+        assert all(model.done[each] for each in ("write", "delete", "undelete", "rollback", "destroy", "rotate", "pruned secrets"))
+        assert not master.node.rights.problems
+
+    on_servers(scenario)
