@@ -8,6 +8,8 @@ action_groups:
     - application_info
     - credential_mapping
     - credential_mapping_info
+    - history
+    - history_info
     - master_secret
     - master_secret_backup
     - master_secret_distribution

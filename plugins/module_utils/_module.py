@@ -46,8 +46,11 @@ class SsoModule(AnsibleModule):
         self.api = SsodClient(self.params["socket"], self.params["caller"])
 
     @contextlib.contextmanager
-    def reporting_errors(self) -> t.Iterator[None]:
-        """Convert an error to fail_json: what is wrong and with which object, every condition, and what to do next."""
+    def reporting_errors(self, progress: t.Callable[[], Fields] = dict) -> t.Iterator[None]:
+        """Convert an error to fail_json: what is wrong and with which object, every condition, and what to do next.
+
+        A module that can fail after a change returns from `progress` what it has done.
+        """
         try:
             yield
         except SsodError as error:
@@ -57,6 +60,7 @@ class SsoModule(AnsibleModule):
                 conditions=error.conditions,
                 next=error.next_step,
                 tracking_id=error.tracking_id,
+                **progress(),
             )
 
     def apply_plan(self, plan: ChangePlan, action: t.Callable[[], t.Any]) -> t.Any:
@@ -65,7 +69,7 @@ class SsoModule(AnsibleModule):
             return plan.predicted
         return action()
 
-    def exit_with_diff(self, decision: ChangePlan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
+    def exit_with_diff(self, decision: ChangePlan, before: Fields, after: Fields, /, result: t.Any = None, **extra: t.Any) -> None:
         """End the module. `before` and `after` are public fields for the diff. The module returns `result`, or `after` if there is none."""
         output: Fields = {"changed": decision.changed, self._returns: after if result is None else result, **extra}
         if self._diff:

@@ -122,8 +122,8 @@ class SsodClient:
                 return None
             raise
 
-    def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_API_TIMEOUT_SECONDS) -> dict[str, t.Any]:
-        return self._request("POST", segments, body=body, timeout=timeout)
+    def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_API_TIMEOUT_SECONDS, **flags: bool) -> dict[str, t.Any]:
+        return self._request("POST", segments, body=body, query=_flags_to_query(flags), timeout=timeout)
 
     def put(self, *segments: str, body: t.Mapping[str, t.Any], **flags: bool) -> dict[str, t.Any]:
         return self._request("PUT", segments, body=body, query=_flags_to_query(flags))

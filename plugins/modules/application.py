@@ -137,7 +137,7 @@ options:
     description:
       - What to do if stored data would be deleted. That can happen with O(state=absent), when you remove a field, with another O(type), or
         with lower limits in O(history).
-      - V(refuse) fails and names the data. V(accept) deletes the data. You can get it back only while the O(history) keeps it.
+      - V(refuse) fails and names the data. V(accept) deletes the data. M(holdfast.sso.history) brings it back while the O(history) keeps it.
     type: str
     choices: [refuse, accept]
     default: refuse
@@ -145,6 +145,7 @@ seealso:
   - module: holdfast.sso.application_info
   - module: holdfast.sso.application_config
   - module: holdfast.sso.credential_mapping
+  - module: holdfast.sso.history
 """
 
 EXAMPLES = r"""

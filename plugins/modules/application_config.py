@@ -49,7 +49,7 @@ options:
     version_added: 0.1.0
   state:
     description:
-      - Whether the configuration exists.
+      - Whether the configuration exists. M(holdfast.sso.history) brings a deleted configuration back while the application's history keeps it.
     type: str
     choices: [present, absent]
     default: present

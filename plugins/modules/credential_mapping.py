@@ -69,7 +69,7 @@ options:
     type: bool
   state:
     description:
-      - Whether the mapping exists. You can get a deleted mapping back only while the application's history keeps it.
+      - Whether the mapping exists. M(holdfast.sso.history) brings a deleted mapping back while the application's history keeps it.
     type: str
     choices: [present, absent]
     default: present

@@ -46,6 +46,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     def __init__(self) -> None:
         self.calls: list[tuple[str, str, t.Any]] = []
         # A test can put a Problem or a document here, which then replaces the answer: {"GET /v1/secret": Problem(...)}.
+        # A function gets the target and the body of the request, and returns one of them.
         self.overrides: dict[str, t.Any] = {}
         self._errors: list[str] = []
         # The backups that this process made for recipients, by SHA-256. Only these can be verified without an identity.
@@ -148,6 +149,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         errors = openapi_check.request_errors(method, target, body)
         override = self.overrides.get(f"{method} {target.partition('?')[0]}")
         answer = override.answer if isinstance(override, Undescribed) else override
+        if callable(answer):
+            answer = answer(target, body)
         if answer is None:
             answer = Problem(400, "malformed-request") if errors else self._answer(method, target, body or {})
         status, document = (answer.status, answer.document) if isinstance(answer, Problem) else (200, answer)

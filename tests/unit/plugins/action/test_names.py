@@ -20,6 +20,8 @@ PLAY = """
       ignore_errors: true
     - holdfast.sso.credential_mapping: {application: 0777, principal: 'user:alice', external_id: A1}
       ignore_errors: true
+    - holdfast.sso.history: {application: 0777, config: 00123, state: undeleted}
+      ignore_errors: true
 """
 
 
@@ -28,5 +30,5 @@ def test_the_modules_refuse_names_that_yaml_has_changed(tmp_path: pathlib.Path) 
     (tmp_path / "play.yml").write_text(PLAY)
     result = subprocess.run([sys.executable, "-m", "ansible", "playbook", "play.yml"], cwd=tmp_path, capture_output=True, text=True, check=False)
     refusals = [line for line in result.stdout.splitlines() if line.startswith("fatal")]
-    named = [[name for name in ("name", "description", "application") if f"{name} (" in line] for line in refusals]
-    assert named == [["name", "description"], ["name", "application"], ["application"]]
+    named = [[name for name in ("name", "description", "application", "config") if f"{name} (" in line] for line in refusals]
+    assert named == [["name", "description"], ["name", "application"], ["application"], ["application", "config"]]
