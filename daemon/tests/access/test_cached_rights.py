@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, NOBODY, World
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.applications.configs import DecryptedConfig
 from ssod.errors import Forbidden
 from ssod.schemas.applications import Field
@@ -27,7 +28,7 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
         m1.application_repository.put(APP._replace(fields=(Field("host"),)), 1)
         await m1.authorizer.reload()
         configurations = m1.configs
-        await configurations.put(ADMIN, "app", "in", {"host": "h"}, 0, dry_run=False)
+        await m1.config_writer.put(ADMIN, "app", "in", {"host": "h"}, WriteOptions(if_version=0), dry_run=False)
         first = await configurations.get_response(ADMIN, "app", "in", (), shape, reveal=reveal)
         for known in ((), (first.etag,)):
             with pytest.raises(Forbidden):

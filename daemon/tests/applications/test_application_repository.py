@@ -15,6 +15,7 @@ from keys import counting_random, secret
 from sqlalchemy import func, insert, select, text
 from waiting import LIMIT
 
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
@@ -52,6 +53,15 @@ def repository(with_secret: Database) -> ApplicationRepository:
     return created
 
 
+@pytest.fixture
+def configs(repository: ApplicationRepository, with_secret: Database) -> ConfigRepository:
+    return ConfigRepository(with_secret)
+
+
+def put(configs: ConfigRepository, record: ConfigRecord, key_id: bytes, if_version: int) -> int:
+    return configs.put_config(record, key_id, WriteOptions(if_version)).version
+
+
 def test_application_is_stored_unchanged(repository: ApplicationRepository) -> None:
     """Every part is stored, and the first version is 1."""
     assert repository.get("sftp") == SFTP
@@ -80,61 +90,61 @@ def test_applications_are_listed_by_name(repository: ApplicationRepository) -> N
     assert [application.name for application in repository.list_all()] == ["alpha", "sftp", "zeta"]
 
 
-def test_error_names_the_missing_application_or_configuration(repository: ApplicationRepository) -> None:
+def test_error_names_the_missing_application_or_configuration(repository: ApplicationRepository, configs: ConfigRepository) -> None:
     """Tested for reading and deleting applications and configurations."""
     for absent in (repository.get, partial(repository.delete, with_data=True)):
         with pytest.raises(ApplicationNotFound, match="nothing"):
             absent("nothing")
-    for missing in (repository.get_config, repository.delete_config):
+    for missing in (configs.get_config, configs.delete_config):
         with pytest.raises(ConfigNotFound, match="nothing"):
             missing("sftp", "nothing")
     with pytest.raises(ApplicationNotFound):
-        repository.put_config(config()._replace(application="nothing"), KEY, 0)
+        put(configs, config()._replace(application="nothing"), KEY, 0)
 
 
-def test_configuration_can_be_stored_replaced_and_deleted(repository: ApplicationRepository) -> None:
+def test_configuration_can_be_stored_replaced_and_deleted(configs: ConfigRepository) -> None:
     """A new version replaces all fields. Fields that it does not contain are deleted."""
-    assert repository.put_config(config(host=b"h", password=b"p"), KEY, 0) == 1
-    assert repository.get_config("sftp", "in") == config(version=1, host=b"h", password=b"p")
+    assert put(configs, config(host=b"h", password=b"p"), KEY, 0) == 1
+    assert configs.get_config("sftp", "in") == config(version=1, host=b"h", password=b"p")
     later = NOW + timedelta(hours=1)
-    assert repository.put_config(config(host=b"h2")._replace(updated_at=later), KEY, 1) == 2
-    assert repository.get_config("sftp", "in") == config(version=2, host=b"h2")._replace(updated_at=later)
-    assert repository.delete_config("sftp", "in") == 2
-    assert repository.list_configs("sftp") == []
+    assert put(configs, config(host=b"h2")._replace(updated_at=later), KEY, 1) == 2
+    assert configs.get_config("sftp", "in") == config(version=2, host=b"h2")._replace(updated_at=later)
+    assert configs.delete_config("sftp", "in") == 2
+    assert configs.list_configs("sftp") == []
 
 
-def test_empty_configuration_can_be_stored(repository: ApplicationRepository) -> None:
+def test_empty_configuration_can_be_stored(configs: ConfigRepository) -> None:
     """A configuration without properties exists, and has a version."""
-    assert repository.put_config(config(), KEY, 0) == 1
-    assert repository.get_config("sftp", "in").envelopes == {}
+    assert put(configs, config(), KEY, 0) == 1
+    assert configs.get_config("sftp", "in").envelopes == {}
 
 
-def test_list_of_configurations_contains_fields_but_no_values(repository: ApplicationRepository) -> None:
+def test_list_of_configurations_contains_fields_but_no_values(configs: ConfigRepository) -> None:
     """It also contains the versions, and is sorted by name."""
-    repository.put_config(config("out", host=b"h"), KEY, 0)
-    repository.put_config(config("in", password=b"p", host=b"h"), KEY, 0)
-    assert [(c.name, c.version, c.updated_at, c.fields) for c in repository.list_configs("sftp")] == [
+    put(configs, config("out", host=b"h"), KEY, 0)
+    put(configs, config("in", password=b"p", host=b"h"), KEY, 0)
+    assert [(c.name, c.version, c.updated_at, c.fields) for c in configs.list_configs("sftp")] == [
         ("in", 1, NOW, ("host", "password")),
         ("out", 1, NOW, ("host",)),
     ]
 
 
-def test_configuration_is_refused_unless_its_key_is_current(repository: ApplicationRepository) -> None:
+def test_configuration_is_refused_unless_its_key_is_current(configs: ConfigRepository) -> None:
     """This holds for a retired key, for the next key, and for an unknown one."""
-    repository.put_config(config(host=b"h"), KEY, 0)
+    put(configs, config(host=b"h"), KEY, 0)
     for key in (OTHER, bytes(16), b""):
         with pytest.raises(StaleMasterSecret):
-            repository.put_config(config(host=b"new"), key, 1)
-    assert repository.get_config("sftp", "in") == config(version=1, host=b"h")
+            put(configs, config(host=b"new"), key, 1)
+    assert configs.get_config("sftp", "in") == config(version=1, host=b"h")
 
 
-def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRepository, with_secret: Database) -> None:
+def test_write_is_refused_if_the_key_changes_meanwhile(configs: ConfigRepository, with_secret: Database) -> None:
     """The key is checked in the transaction that writes. So a write that waits while the key changes finds the new key."""
     began = threading.Event()
 
     def write() -> int:
         began.set()
-        return repository.put_config(config(host=b"h"), KEY, 0)
+        return put(configs, config(host=b"h"), KEY, 0)
 
     with ThreadPoolExecutor(1) as pool:
         with with_secret.transaction() as connection:
@@ -143,28 +153,26 @@ def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRe
             assert began.wait(LIMIT)
         with pytest.raises(StaleMasterSecret):
             writer.result(LIMIT)
-    assert repository.list_configs("sftp") == []
+    assert configs.list_configs("sftp") == []
 
 
 @pytest.mark.parametrize("expected", [0, 2])
-def test_configuration_is_refused_if_the_version_is_wrong(repository: ApplicationRepository, expected: int) -> None:
+def test_configuration_is_refused_if_the_version_is_wrong(configs: ConfigRepository, expected: int) -> None:
     """The stored configuration does not change."""
-    repository.put_config(config(host=b"h"), KEY, 0)
+    put(configs, config(host=b"h"), KEY, 0)
     with pytest.raises(VersionConflict):
-        repository.put_config(config(host=b"new"), KEY, expected)
-    assert repository.get_config("sftp", "in").envelopes == {"host": b"h"}
+        put(configs, config(host=b"new"), KEY, expected)
+    assert configs.get_config("sftp", "in").envelopes == {"host": b"h"}
 
 
-def test_only_one_of_many_simultaneous_writes_succeeds(
-    open_database: Callable[[], Database], repository: ApplicationRepository
-) -> None:
+def test_only_one_of_many_simultaneous_writes_succeeds(open_database: Callable[[], Database], configs: ConfigRepository) -> None:
     """This holds for a new configuration and for a change. The others get a conflict."""
     for version in (0, 1):
-        writers = [ApplicationRepository(open_database()) for _ in range(8)]
-        outcomes = run_concurrently([partial(w.put_config, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
+        writers = [ConfigRepository(open_database()) for _ in range(8)]
+        outcomes = run_concurrently([partial(put, w, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
         assert outcomes.count(version + 1) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7
-        assert repository.get_config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
+        assert configs.get_config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
 
 
 def test_only_one_of_many_simultaneous_creations_succeeds(open_database: Callable[[], Database]) -> None:
@@ -175,22 +183,22 @@ def test_only_one_of_many_simultaneous_creations_succeeds(open_database: Callabl
     assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7, outcomes
 
 
-def test_application_with_data_is_deleted_only_on_request(repository: ApplicationRepository) -> None:
+def test_application_with_data_is_deleted_only_on_request(repository: ApplicationRepository, configs: ConfigRepository) -> None:
     """Without `with_data`, the error contains the number of configurations. With it, all data of the application is deleted, and no
     other data.
     """
     repository.put(SFTP._replace(name="other"), 0)
     for application in ("sftp", "other"):
-        repository.put_config(config(host=b"h")._replace(application=application), KEY, 0)
+        put(configs, config(host=b"h")._replace(application=application), KEY, 0)
     with pytest.raises(ApplicationInUse, match="1 configurations and 0 mappings") as refused:
         repository.delete("sftp", with_data=False)
     # These are the options that people have. Only the HTTP API has `with_data`.
     assert all(option in (refused.value.next_step or "") for option in ("`--with-data`", "`data_loss: accept`"))
     repository.delete("sftp", with_data=True)
     assert [application.name for application in repository.list_all()] == ["other"]
-    assert repository.get_config("other", "in").envelopes == {"host": b"h"}
+    assert configs.get_config("other", "in").envelopes == {"host": b"h"}
     repository.put(SFTP, 0)
-    assert repository.list_configs("sftp") == []
+    assert configs.list_configs("sftp") == []
 
 
 def test_text_that_the_database_cannot_store_is_an_input_error(repository: ApplicationRepository) -> None:
@@ -204,19 +212,20 @@ def test_text_that_the_database_cannot_store_is_an_input_error(repository: Appli
         repository.get("a\0b")
 
 
-def test_text_may_contain_unicode_and_sql(repository: ApplicationRepository) -> None:
+def test_text_may_contain_unicode_and_sql(repository: ApplicationRepository, configs: ConfigRepository) -> None:
     """A name that looks like SQL is an ordinary name."""
     odd = SFTP._replace(description="naïve 口 🗝", contact="'; DROP TABLE config; --")
     repository.put(odd, None)
     assert repository.get("sftp") == odd._replace(version=2)
     with pytest.raises(ConfigNotFound):
-        repository.get_config("sftp", "' OR '1'='1")
+        configs.get_config("sftp", "' OR '1'='1")
 
 
-def fill(database: Database, repository: ApplicationRepository) -> None:
+def fill(database: Database) -> None:
     """Create two configurations, a mapping and a unit credential for the application."""
-    repository.put_config(config("in", host=b"h", password=b"p"), KEY, 0)
-    repository.put_config(config("out", host=b"h"), KEY, 0)
+    configs = ConfigRepository(database)
+    put(configs, config("in", host=b"h", password=b"p"), KEY, 0)
+    put(configs, config("out", host=b"h"), KEY, 0)
     own = {"application": "sftp", "principal": "user:alice"}
     states = {"disabled_by_user": False, "disabled_by_administrator": False}
     with database.transaction() as connection:
@@ -236,34 +245,36 @@ def counts(database: Database) -> list[int]:
 
 
 def test_stored_data_is_counted_by_field(repository: ApplicationRepository, with_secret: Database) -> None:
-    fill(with_secret, repository)
+    fill(with_secret)
     stored = repository.count_data("sftp", ["host", "password", "port"])
     assert stored.all == (2, 1, 1)
     assert stored.by_field == {"host": (2, 0, 0), "password": (1, 1, 1), "port": (0, 0, 0)}
     assert repository.count_data("other").all == (0, 0, 0)
 
 
-def test_removing_a_field_deletes_its_values(repository: ApplicationRepository, with_secret: Database) -> None:
+def test_removing_a_field_deletes_its_values(
+    repository: ApplicationRepository, configs: ConfigRepository, with_secret: Database
+) -> None:
     """Only configurations and mappings that lose a value get a new version."""
-    fill(with_secret, repository)
+    fill(with_secret)
     repository.put(SFTP._replace(fields=FIELDS[:1]), 1, repository.count_data("sftp", ["password"]))
     assert counts(with_secret) == [2, 2, 1, 0, 0]
-    assert [(each.name, each.version) for each in repository.list_configs("sftp")] == [("in", 2), ("out", 1)]
+    assert [(each.name, each.version) for each in configs.list_configs("sftp")] == [("in", 2), ("out", 1)]
 
 
 def test_changing_the_type_deletes_all_stored_data(repository: ApplicationRepository, with_secret: Database) -> None:
-    fill(with_secret, repository)
+    fill(with_secret)
     repository.put(SFTP._replace(type=ApplicationType.GROUP), 1, repository.count_data("sftp"))
     assert counts(with_secret) == [0, 0, 0, 0, 0]
 
 
 def test_change_is_refused_if_it_would_delete_data_that_was_not_counted(
-    repository: ApplicationRepository, with_secret: Database
+    repository: ApplicationRepository, configs: ConfigRepository, with_secret: Database
 ) -> None:
     """The data was stored after the count. The whole change is refused."""
-    fill(with_secret, repository)
+    fill(with_secret)
     results = repository.count_data("sftp", ["password"])
-    repository.put_config(config("late", password=b"p"), KEY, 0)
+    put(configs, config("late", password=b"p"), KEY, 0)
     with pytest.raises(VersionConflict, match="changed meanwhile"):
         repository.put(SFTP._replace(fields=FIELDS[:1]), 1, results)
     assert repository.get("sftp") == SFTP
@@ -273,7 +284,7 @@ def test_change_is_refused_if_it_would_delete_data_that_was_not_counted(
 def test_deleting_an_application_deletes_its_mappings_and_unit_credentials(
     repository: ApplicationRepository, with_secret: Database
 ) -> None:
-    fill(with_secret, repository)
+    fill(with_secret)
     with pytest.raises(ApplicationInUse, match="2 configurations and 1 mappings"):
         repository.delete("sftp", with_data=False)
     repository.delete("sftp", with_data=True)
@@ -281,9 +292,11 @@ def test_deleting_an_application_deletes_its_mappings_and_unit_credentials(
 
 
 @pytest.mark.parametrize("change", [{"fields": FIELDS[:1]}, {"type": ApplicationType.INDIVIDUAL}])
-def test_configuration_must_fit_the_current_application(repository: ApplicationRepository, change: dict[str, Any]) -> None:
+def test_configuration_must_fit_the_current_application(
+    repository: ApplicationRepository, configs: ConfigRepository, change: dict[str, Any]
+) -> None:
     """If the application has changed since, the write is refused in its own transaction."""
     repository.put(SFTP._replace(**change), 1)
     with pytest.raises(InvalidValue):
-        repository.put_config(config(password=b"p"), KEY, 0)
-    assert repository.list_configs("sftp") == []
+        put(configs, config(password=b"p"), KEY, 0)
+    assert configs.list_configs("sftp") == []

@@ -9,6 +9,7 @@ from typing import TypeVar
 import pytest
 from simulation import ADMIN, NOBODY, Host, World
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
@@ -55,7 +56,7 @@ async def host_with_config(world: World) -> Host:
     """A server with the application and one configuration."""
     (m1,) = await world.servers("m1")
     await put(m1, PAYROLL)
-    await m1.configs.put(ADMIN, "payroll", "in", {"host": "h", "password": "p"}, None, dry_run=False)
+    await m1.config_writer.put(ADMIN, "payroll", "in", {"host": "h", "password": "p"}, WriteOptions(), dry_run=False)
     return m1
 
 
@@ -67,7 +68,10 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
         more = PAYROLL._replace(users=("user:alice", "user:bob"))
         application, plan = await put(m1, more, OWNER)
         assert (application.users, plan.changes) == (("user:alice", "user:bob"), ["user:bob is added to the users"])
-        assert m1.audit.lines[-1][:3] == ("user:owner", "change application users", "payroll")
+        assert [line[:3] for line in m1.audit.lines[-2:]] == [
+            ("user:owner", "change application users", "payroll"),
+            ("user:owner", "new version", "payroll version 2: users"),
+        ]
         assert await put(m1, more, OWNER) == (application, Plan(changes=[], destroys=[]))
         for other in (
             more._replace(description="x"),
@@ -76,6 +80,7 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
             more._replace(enabled=False),
             more._replace(type=ApplicationType.GROUP),
             more._replace(flags={"tickets_allowed": True}),
+            more._replace(history={"versions": 0}),
             more._replace(name="another"),
         ):
             with pytest.raises(Forbidden, match="user:owner may not change application"):
@@ -151,10 +156,10 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
             assert refusal.value.conditions == lost
         told = await put(m1, without, accept=True, dry_run=True)
         assert told[1].destroys == list(lost)
-        assert set(m1.application_repository.get_config("payroll", "in").envelopes) == {"host", "password"}
+        assert set(m1.config_repository.get_config("payroll", "in").envelopes) == {"host", "password"}
         application, plan = await put(m1, without, accept=True)
         assert (plan, application) == (told[1], told[0]._replace(version=2))
-        record = m1.application_repository.get_config("payroll", "in")
+        record = m1.config_repository.get_config("payroll", "in")
         assert (set(record.envelopes), record.version) == ({"host"}, 2)
 
     run(scenario)
@@ -167,7 +172,7 @@ def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
         with pytest.raises(WouldLoseData, match="would be lost"):
             await put(m1, group)
         assert (await put(m1, group, accept=True))[0].type is ApplicationType.GROUP
-        assert m1.application_repository.list_configs("payroll") == []
+        assert m1.config_repository.list_configs("payroll") == []
         assert (await put(m1, PAYROLL._replace(type=ApplicationType.CONFIG_STORE)))[1].destroys == []
 
     run(scenario)
@@ -257,7 +262,7 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: 
     async def scenario(world: World) -> None:
         m1 = await host_with_config(world)
         for name in "abc":
-            await m1.configs.put(ADMIN, "payroll", name, {"host": "h", "password": "p"}, None, dry_run=False)
+            await m1.config_writer.put(ADMIN, "payroll", name, {"host": "h", "password": "p"}, WriteOptions(), dry_run=False)
         much = ApplicationRepository(m1.database, 1)
         without = PAYROLL._replace(fields=FIELDS[:1])
 

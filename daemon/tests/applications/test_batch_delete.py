@@ -13,6 +13,7 @@ from query_plans import record_plans
 from sqlalchemy import func, select
 
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
@@ -85,7 +86,7 @@ def write(database: Database, name: str) -> None:
         mapping = Mapping("group:new", "x", 0, False, False, 0, NOW, {"password": KEY})
         MappingRepository(database).put(name, [MappingChange(mapping, {"password": b"p"})], KEY, NOW)
     else:
-        ApplicationRepository(database).put_config(ConfigRecord(name, "new", 0, NOW, {"password": b"p"}), KEY, 0)
+        ConfigRepository(database).put_config(ConfigRecord(name, "new", 0, NOW, {"password": b"p"}), KEY, WriteOptions(0))
 
 
 @pytest.mark.parametrize("name", ["store", "people"])
@@ -128,19 +129,19 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
     repository: ApplicationRepository, database: Database, name: str
 ) -> None:
     """The field stays declared while values are left, so that the same request can be repeated. Configurations and mappings that
-    lose a value get a new version.
+    lose a value get a new version. The application gets one when the deletion begins, and one when it ends.
     """
     before = repository.get(name)
     without = before._replace(fields=FIELDS[:1])
-    for steps in (1, 2, 1000):
-        marked = repository.put(without, 1, repository.count_data(name, ["password"]))
-        assert marked == before._replace(deleting=("password",)) == repository.get(name)
+    for steps, version in ((1, 1), (2, 2), (1000, 2)):
+        marked = repository.put(without, version, repository.count_data(name, ["password"]))
+        assert marked == before._replace(deleting=("password",), version=2) == repository.get(name)
         assert marked.visible_to_callers is not None
         assert marked.visible_to_callers.fields == FIELDS[:1]
         with pytest.raises(InvalidValue, match="password"):
             write(database, name)
         clear(repository, name, steps)
-    assert repository.put(without, 1, cleared=marked.deleting) == without._replace(version=2) == repository.get(name)
+    assert repository.put(without, 2, cleared=marked.deleting) == without._replace(version=3) == repository.get(name)
     owners = [1, COUNT, COUNT, 0, 0, 0] if name == "store" else [1, 0, 0, COUNT, COUNT - 1, 0]
     assert counts(database, name) == owners
     table = t.config if name == "store" else t.mapping
@@ -156,7 +157,7 @@ def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepo
     marked = repository.put(desired, 1)
     assert marked.deleting == (ALL_DATA_MARKER,)
     assert clear(repository, "people")
-    assert repository.put(desired, 1, cleared=marked.deleting) == desired._replace(version=2)
+    assert repository.put(desired, 2, cleared=marked.deleting) == desired._replace(version=3)
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
 
 

@@ -12,6 +12,7 @@ from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
 from ssod.api.protocol import UnixPeer
+from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import ConfigRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.common.denial_log import DenialLog
@@ -37,7 +38,7 @@ class Groups:
 
 
 def edge(host: Host, groups: Groups) -> App:
-    configs = ConfigRoutes(host.context, host.configs)
+    configs = ConfigRoutes(host.context, host.configs, host.config_writer)
     routes = [*configs.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
     return create_app(routes, groups, denials=denials, admit=host.authorizer.require_right_anywhere)
@@ -64,7 +65,7 @@ async def ready(world: World) -> tuple[Host, App, Groups]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(BILLING, None)
     await m1.authorizer.reload()
-    await m1.configs.put(ADMIN, "billing", "prod", {"host": "h1"}, None, dry_run=False)
+    await m1.config_writer.put(ADMIN, "billing", "prod", {"host": "h1"}, WriteOptions(), dry_run=False)
     m1.feed.mark_connected()
     groups = Groups()
     return m1, edge(m1, groups), groups
@@ -77,7 +78,7 @@ async def settle() -> None:
 
 
 async def change(host: Host) -> None:
-    await host.configs.put(ADMIN, "billing", "prod", {"host": "h2"}, None, dry_run=False)
+    await host.config_writer.put(ADMIN, "billing", "prod", {"host": "h2"}, WriteOptions(), dry_run=False)
     host.feed.publish([Change("config", "billing", "prod")])
 
 

@@ -12,6 +12,7 @@ from waiting import LIMIT
 
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, MAX_ANNOUNCED_CHANGES, Change, announce_changes, decode_changes
 from ssod.db.database import Database
@@ -80,7 +81,7 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
         (lambda: applications.put(store, None), []),
         (lambda: applications.put(people, None), [Change("application", "people")]),
         (
-            lambda: applications.put_config(ConfigRecord("store", "in", 0, NOW, {"a": b"e"}), KEY, 0),
+            lambda: ConfigRepository(database).put_config(ConfigRecord("store", "in", 0, NOW, {"a": b"e"}), KEY, WriteOptions(0)),
             [Change("config", "store", "in")],
         ),
         (lambda: units.put(grant, dry_run=True), []),
@@ -93,7 +94,7 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
         (lambda: mappings.put("people", [mapping], KEY, NOW), [Change("mapping", "people", "user:u")]),
         (lambda: mappings.delete("people", "user:u", 1), [Change("mapping", "people", "user:u")]),
         (lambda: applications.put(store._replace(fields=(Field("a"),)), None), [*everything, Change("application", "store")]),
-        (lambda: applications.delete_config("store", "in"), [Change("config", "store", "in")]),
+        (lambda: ConfigRepository(database).delete_config("store", "in"), [Change("config", "store", "in")]),
         (lambda: applications.delete("store", with_data=True), [*everything, Change("application", "store")]),
         (lambda: standing.replace_role_members("sso_auditor", ["group:g"]), [Change("role", "", "sso_auditor")]),
         (lambda: standing.set_sso_disabled(NOW), [Change("sso")]),

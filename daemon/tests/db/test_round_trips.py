@@ -11,6 +11,7 @@ from databases import create_schema
 from keys import secret
 from postgres import Postgres
 
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
@@ -37,7 +38,9 @@ def database(postgres: Postgres) -> Iterator[Database]:
     environment.activate_master("m1", 0, None)
     environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), FIELDS, 0), None)
-    applications.put_config(ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, 0)
+    ConfigRepository(made).put_config(
+        ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, WriteOptions(0)
+    )
     yield made
     made.dispose()
 
@@ -52,7 +55,7 @@ def statements(log: Path, act: Callable[[], object]) -> list[str]:
 
 def test_reading_a_configuration_takes_one_query(database: Database, postgres: Postgres) -> None:
     """The query returns all fields. The connection was used before."""
-    repository = ApplicationRepository(database)
+    repository = ConfigRepository(database)
     log = postgres.directory / "log"
     assert len(statements(log, lambda: repository.get_config("app", "in"))) == 1
     assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)
@@ -83,7 +86,7 @@ def test_regular_check_of_the_environment_takes_four_queries(database: Database,
 
 def test_read_is_repeated_if_its_connection_was_closed(database: Database, postgres: Postgres) -> None:
     """The connection is not tested in advance. The second attempt uses another one."""
-    repository = ApplicationRepository(database)
+    repository = ConfigRepository(database)
     repository.get_config("app", "in")
     postgres.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'ssod'")
     assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)

@@ -15,6 +15,7 @@ from keys import secret
 from postgres import Postgres
 from sqlalchemy import text
 
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
@@ -52,7 +53,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
 
     def write(name: str) -> None:
         for version in range(5):
-            applications.put_config(ConfigRecord("app", name, 0, NOW, {"host": b"e"}), KEY, version)
+            ConfigRepository(database).put_config(ConfigRecord("app", name, 0, NOW, {"host": b"e"}), KEY, WriteOptions(version))
 
     def confirm() -> None:
         for _ in range(5):

@@ -12,6 +12,7 @@ from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
+from ssod.applications.config_repository import WriteOptions
 from ssod.common.ports import LedgerRequest
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord, cancel_revocation_record, sign_ledger_records
 from ssod.core.ha.takeover import PromotionPolicy
@@ -453,7 +454,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         if has_values:
             m1.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
             await m1.authorizer.reload()
-            await m1.configs.put(ADMIN, "app", "in", {"x": "before"}, 0, dry_run=False)
+            await m1.config_writer.put(ADMIN, "app", "in", {"x": "before"}, WriteOptions(if_version=0), dry_run=False)
         night = timeline.snapshot()
         await timeline.rotate(m1)
         await m1.rotation.re_encrypt(ADMIN, None, 10)

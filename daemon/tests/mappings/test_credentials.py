@@ -145,7 +145,8 @@ def test_bulk_load_writes_an_audit_line_for_each_mapping(run: Run) -> None:
         assert (loaded.created, loaded.changed, loaded.unchanged) == (120, 0, 1)
         assert m1.audit.lines[before] == ("user:admin", "compare credentials", "bank/user:alice", "allowed")
         created = [("user:admin", "change mapping", f"bank/user:u{n}", "allowed") for n in range(120)]
-        assert m1.audit.lines[before + 1 :] == created
+        versions = [("user:admin", "new version", f"bank/user:u{n} version 1", "allowed") for n in range(120)]
+        assert m1.audit.lines[before + 1 :] == created + versions
 
     run(scenario)
 

@@ -170,7 +170,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(
         writers = [MappingRepository(open_database()) for _ in range(6)]
         calls = [partial(w.put, "individual", [change("user:a", f"A{n}", version)], None, NOW) for n, w in enumerate(writers)]
         outcomes = run_concurrently(calls)
-        assert outcomes.count(None) == 1
+        assert outcomes.count([version + 1]) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 5, outcomes
 
 
@@ -182,8 +182,8 @@ def test_only_one_of_many_principals_gets_the_same_account(
     outcomes = run_concurrently(
         [partial(w.put, "individual", [change(f"user:{n}", "A")], None, NOW) for n, w in enumerate(writers)]
     )
-    assert outcomes.count(None) == 1
-    owner = outcomes.index(None)
+    assert outcomes.count([1]) == 1
+    owner = outcomes.index([1])
     refused = [each.conditions for each in outcomes if isinstance(each, ExternalIdTaken)]
     assert refused == [(f"user:{n}: A is the account of user:{owner}",) for n in range(6) if n != owner], outcomes
 

@@ -8,6 +8,7 @@ from simulation import ADMIN, World
 from simulation_fixtures import Run
 from timeline import Timeline
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, SIGNED_TABLES
 from ssod.errors import AuditUnavailable, CiphertextRejected, Forbidden, InvalidValue
 from ssod.rights.adoption import ADOPTION_PAGE_ROWS
@@ -83,7 +84,7 @@ def test_a_value_that_a_server_writes_during_the_adoption_stays_valid(run: Run) 
         timeline.sql("UPDATE config SET signature = NULL")
         repository = RightsRepository(m1.database)
         shown = repository.check_page(CONFIGS, None, 10).failed
-        await m1.configs.put(ADMIN, "store", "in", {"x": "second"}, None, dry_run=False)
+        await m1.config_writer.put(ADMIN, "store", "in", {"x": "second"}, WriteOptions(), dry_run=False)
         repository.adopt(CONFIGS, shown)
         await assert_filled(m1, "second")
 

@@ -14,6 +14,7 @@ from sqlalchemy import Connection, event, select
 from sqlalchemy.exc import OperationalError
 from timeline import Timeline
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.core.ha.ledger import Ledger
 from ssod.core.rights import RowId, Withdrawal
 from ssod.db.changes import Change
@@ -161,7 +162,7 @@ def test_a_partial_change_keeps_the_credentials_that_wait_for_the_repair(run: Ru
         ):
             with pytest.raises(RowNotTrusted):
                 await request()
-        await m1.configs.put(ADMIN, "store", "in", {}, None, dry_run=False)
+        await m1.config_writer.put(ADMIN, "store", "in", {}, WriteOptions(), dry_run=False)
         await m1.repair.repair(ADMIN, dry_run=False)
         assert (await m1.credentials.look_up_own(ANN, "erp")).credentials == {"x": "pw"}
         assert (await m1.configs.get(ANN, "store", "in", reveal=True)).properties == {}
@@ -175,7 +176,7 @@ def test_a_server_whose_clock_is_ahead_accepts_what_another_creates_again(run: R
         await put_application(m1, "store", "user:ann")
         world.clock.start_time += timedelta(days=400)
         await put_value(m1, "first")
-        await m1.configs.delete(ADMIN, "store", "in", dry_run=False)
+        await m1.config_writer.delete(ADMIN, "store", "in", dry_run=False)
         world.clock.start_time -= timedelta(days=400)
         await put_value(s1, "second")
         assert await read_value(m1) == "second"
@@ -224,7 +225,7 @@ def test_a_server_follows_the_changes_of_a_value_that_it_has_read(run: Run, chan
         await fill(m1)
         await assert_filled(s1)
         night = timeline.snapshot()
-        await (put_value(m1, "second") if change == "write" else m1.configs.delete(ADMIN, "store", "in", dry_run=False))
+        await (put_value(m1, "second") if change == "write" else m1.config_writer.delete(ADMIN, "store", "in", dry_run=False))
         s1.rights_monitor.invalidate(Change("config", "store", "in"))
         await s1.rights_monitor.follow_changes()
         timeline.restore_database(night)

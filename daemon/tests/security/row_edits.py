@@ -303,6 +303,30 @@ def tickets_without_validation(scene: Scene) -> Edit:
     return changed(*redeems_without_a_sender(scene), flags={"tickets_allowed": True, "tickets_validated": False})
 
 
+def raised_history_limit(scene: Scene, limit: str) -> Edit:
+    """Servers would keep old values that the application wants to be gone."""
+    app = App(scene, history={"versions": 0, "days": 0})
+    return changed(app, lambda server: server.ok("GET", app.path)["history"][limit] == 999, **{f"history_{limit}": 999})
+
+
+@case("change", "application.history_versions")
+def more_old_versions(scene: Scene) -> Edit:
+    return raised_history_limit(scene, "versions")
+
+
+@case("change", "application.history_days")
+def more_days_for_deleted_entries(scene: Scene) -> Edit:
+    return raised_history_limit(scene, "days")
+
+
+@case("change", "application.created_at")
+def application_that_claims_the_history_of_an_earlier_one(scene: Scene) -> Edit:
+    app = App(scene)
+    app.delete()
+    app.put(administrators=[MALLORY])
+    return changed(app, app.shows("config/in/versions/1?reveal=true"), created_at=None)
+
+
 @case("restore", "application")
 def former_user(scene: Scene) -> Edit:
     app = App(scene, users=[ANN, MALLORY])

@@ -182,10 +182,11 @@ def add_a_user_to_applications(scene: Scene, applications: list[App]) -> None:
         assert status == (422 if shown["type"] == "host_group" else 200)
 
 
-def write_applications_without_type_and_flags(scene: Scene, applications: list[App]) -> None:
-    """A request may leave both out, and then they keep their value."""
+def write_applications_without_optional_settings(scene: Scene, applications: list[App]) -> None:
+    """A request may leave them out, and then they keep their value."""
+    optional = {"type", "flags", "history"}
     for app in [each for each in applications if not each.is_deleted]:
-        scene.m1.call("PUT", app.path, {name: value for name, value in app.settings.items() if name not in {"type", "flags"}})
+        scene.m1.call("PUT", app.path, {name: value for name, value in app.settings.items() if name not in optional})
 
 
 # Each write, and how the names of the tables that it writes begin. Later writes replace more of the edited rows.
@@ -196,7 +197,7 @@ WRITES = {
     change_one_field_of_configurations: "config",
     change_mappings_without_their_credentials: "mapping",
     add_a_user_to_applications: "application",
-    write_applications_without_type_and_flags: "application",
+    write_applications_without_optional_settings: "application",
 }
 
 

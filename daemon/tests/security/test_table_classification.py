@@ -34,6 +34,9 @@ TABLES_WITHOUT_ACCESS = {
     "takeover_pause": MASTERSHIP,
     "takeover_standby": MASTERSHIP,
     "redeemed_ticket": "a row only refuses a ticket. SECURITY.md states what deleting one allows",
+    # test_edited_history.py edits these two.
+    "history": "a false row can mislead about authors, and about which genuine version a rollback picks, but gives nobody a value",
+    "old_version": "the envelope opens only in its own place, and only for those who may read the old versions of that place",
 }
 
 COLUMNS = {
@@ -59,6 +62,7 @@ COLUMNS = {
     "application": SIGNATURE
     | VERSION
     | dict.fromkeys(("name", "enabled", "administrators", "users", "fields", "type", "flags"), SIGNED)
+    | dict.fromkeys(("history_versions", "history_days", "created_at"), SIGNED)
     | dict.fromkeys(("description", "contact"), "it is only shown"),
     "unit_credential": SIGNATURE | dict.fromkeys(("unit", "credential", "application", "config", "field"), SIGNED),
     "config": SIGNATURE | VERSION | UPDATED_AT | dict.fromkeys(("application", "name"), SIGNED),

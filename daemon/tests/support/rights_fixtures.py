@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from simulation import ADMIN, Host
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.applications.plan import ApplicationSpec
 from ssod.common.ports import Call
 from ssod.core.access import Caller
@@ -22,7 +23,7 @@ async def put_application(host: Host, name: str, *users: str, kind: str = "confi
 
 
 async def put_value(host: Host, value: str) -> None:
-    await host.configs.put(ADMIN, "store", "in", {"x": value}, None, dry_run=False)
+    await host.config_writer.put(ADMIN, "store", "in", {"x": value}, WriteOptions(), dry_run=False)
 
 
 async def read_value(host: Host, call: Call = ANN) -> str:

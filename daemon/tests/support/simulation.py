@@ -19,6 +19,7 @@ from waiting import LIMIT
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED, Authorizer
 from ssod.access.repository import AccessRepository
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
@@ -284,6 +285,7 @@ class Host(Services):
             SealedCache(self.node, self.sealed, self.executor, self.warnings.append, cache_max_age) if cache_max_age else None
         )
         self.application_repository = ApplicationRepository(self.database)
+        self.config_repository = ConfigRepository(self.database)
         self.takeover_repository = TakeoverRepository(self.database)
         self.access_repository = AccessRepository(self.database)
         self.authorizer = Authorizer(

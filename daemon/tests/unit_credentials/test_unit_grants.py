@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, Host, World
 
+from ssod.applications.config_repository import WriteOptions
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.db.records import UnitCredential
@@ -24,7 +25,7 @@ async def host_with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(APPLICATION, 1)
     await m1.authorizer.reload()
-    await m1.configs.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
+    await m1.config_writer.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, WriteOptions(if_version=0), dry_run=False)
     repository = UnitCredentialRepository(m1.database)
     units = UnitCredentialService(m1.context, repository, m1.configs)
     await units.put_grant(ADMIN, UnitCredential("job.service", "key", "app", "in", "password"), dry_run=False)
