@@ -304,13 +304,14 @@ class ApplicationRepository(Repository):
             if not with_data:
                 require_empty_application(name, _count_application_data(connection, name, ()).all)
             history = HistoryWriter(connection, application, author)
-            if not (ALL_DATA_MARKER in application.deleting and _is_recorded_as_deleted(connection, name)):
+            if ALL_DATA_MARKER in application.deleting and _is_recorded_as_deleted(connection, name):
+                _delete_grants(connection, name, {ALL_DATA_MARKER})
+            else:
                 _record_replacement(history, EntryChange(name, "delete"), {ALL_DATA_MARKER})
             if exceeds_one_batch(connection, name, self._batch_size):
                 _mark_data_for_deletion(connection, application, row, {ALL_DATA_MARKER})
                 return False
             delete_data_at_once(history, {ALL_DATA_MARKER}, self._batch_size)
-            _delete_grants(connection, name, {ALL_DATA_MARKER})
             delete_signed_rows(connection, APPLICATIONS, t.application.c.name == name)
             announce_changes(connection, Change("application", name))
             return True
