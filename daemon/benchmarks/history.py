@@ -17,6 +17,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).parent
 REPOSITORY = HERE.parents[1]
@@ -65,6 +66,15 @@ ANALYZE;
 """
 
 
+class AnyVersionServer(Server):
+    """Does not compare its answers with the present description of the API."""
+
+    def call(self, method: str, path: str, body: Any = None, **options: Any) -> tuple[int, Any]:
+        content = None if body is None else json.dumps(body).encode()
+        response, answer = self.exchange(method, path, content, {"Content-Type": "application/json"}, **options)
+        return response.status, json.loads(answer)
+
+
 def source_without_history(directory: Path) -> Path:
     """Unpack the last commit before the history's migration."""
     git = ["git", "-C", str(REPOSITORY)]
@@ -78,7 +88,7 @@ def source_without_history(directory: Path) -> Path:
 
 @contextlib.contextmanager
 def server_on(root: Path, url: str, name: str, source: Path) -> Iterator[Server]:
-    server = Server(root, Authority(), name, url)
+    server = AnyVersionServer(root, Authority(), name, url)
     server.environment["PYTHONPATH"] = str(source)
     migrate = "import sys; from ssod.db.migrations import migrate; migrate(sys.argv[1])"
     subprocess.run([sys.executable, "-c", migrate, url], env=os.environ | server.environment, check=True)
