@@ -187,6 +187,13 @@ put back an older configuration or mapping:
   cannot:
     - security/test_edited_rows.py::test_edit_works_only_on_the_server_that_does_not_check
     - security/test_edited_environment.py::test_server_remembers_newer_values_although_the_id_of_the_environment_changes_and_returns
+edit the history:
+  can:
+    - history/test_entry_history.py::test_destroyed_version_can_be_put_back_but_only_into_its_own_place
+  cannot:
+    - history/test_entry_history.py::test_destroyed_version_can_be_put_back_but_only_into_its_own_place
+    - history/test_entry_history.py::test_forged_row_does_not_become_a_version_that_can_be_brought_back
+    - history/test_entry_history.py::test_new_application_with_an_old_name_does_not_get_the_old_values
 put the whole database back:
   can:
     - security/test_edited_environment.py::test_restored_database_brings_back_no_right_and_the_repair_accepts_only_its_values

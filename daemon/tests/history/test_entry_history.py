@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 from collections.abc import Callable
 
 import pytest
 from history_fixtures import OWNER, USER, Scenario, caller, config, define, expire, load, mapping, read, states, write
 from simulation import ADMIN, Host
-from sqlalchemy import delete, select, update
+from sqlalchemy import delete, insert, select, update
 
 from ssod.applications.plan import ApplicationSpec
 from ssod.core.history import split_page
@@ -136,6 +137,23 @@ def test_forged_row_does_not_become_a_version_that_can_be_brought_back(on_server
         assert await states(m1, mapping("user:ann")) == {1: "unreadable"}
         with pytest.raises(VersionNotFound, match="unreadable"):
             await m1.history.undelete(OWNER, mapping("user:ann"), dry_run=False)
+
+    on_servers(scenario)
+
+
+def test_destroyed_version_can_be_put_back_but_only_into_its_own_place(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        for name, password in itertools.product(("in", "out"), ("old", "new")):
+            await write(m1, name, {"password": f"{password} {name}"})
+        with m1.database.read_only_connection() as connection:
+            copy = connection.execute(select(t.old_version).filter_by(name="in")).mappings().one()
+        await m1.history.destroy(OWNER, config("in"), [1], dry_run=False)
+        with m1.database.transaction() as connection:
+            connection.execute(insert(t.old_version).values(copy))
+            connection.execute(update(t.old_version).filter_by(name="out").values(envelope=copy["envelope"]))
+        assert (await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)).properties == {"password": "old in"}
+        with pytest.raises(RollbackRefused, match="unreadable"):
+            await m1.history.rollback(OWNER, config("out"), 1, None, dry_run=False)
 
     on_servers(scenario)
 
