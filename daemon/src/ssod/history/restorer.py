@@ -9,6 +9,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.history import EntryKind
 from ssod.core.restore import Step, Target
 from ssod.db.records import Application
+from ssod.errors import VersionConflict
 from ssod.history.restore_repository import RestoreRepository
 from ssod.node.context import ServiceBase, ServiceContext
 
@@ -55,7 +56,11 @@ class Restorer(ServiceBase):
                 self._repository.apply, application, kind, plan, keyring, self._node.utc_now(), self._author(permit)
             )
 
-        versions = await self._encryption.write_with_current_keyring(write) if changes and not dry_run else {}
+        try:
+            versions = await self._encryption.write_with_current_keyring(write) if changes and not dry_run else {}
+        except VersionConflict:
+            await self._authorizer.reload([application.name])  # the notification of its change may still be on its way
+            raise
         for step in changes:
             if step.name in versions and step.action != "delete":
                 permit.audit_new_version(f"{application.name}/{step.name}", versions[step.name], step.fields)
