@@ -57,7 +57,7 @@ def repository(database: Database) -> ApplicationRepository:
         for number in range(COUNT):
             mapping = Mapping(f"group:{number}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
             rows.mappings.append(MappingWithApplication(name, EncryptedMapping(mapping, values if number else {})))
-    ImportRepository(database).insert_rows(rows, KEY, NOW, [])
+    ImportRepository(database).write_rows(rows, KEY, NOW, [])
     return ApplicationRepository(database, BATCH_SIZE)
 
 

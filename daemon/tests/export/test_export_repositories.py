@@ -11,6 +11,7 @@ from keys import secret
 from query_plans import record_plans
 from sqlalchemy import insert, text
 
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
@@ -18,7 +19,7 @@ from ssod.db.records import Application, ConfigRecord, EncryptedMapping, Mapping
 from ssod.db.schema import master_key
 from ssod.errors import StaleMasterSecret, VersionConflict
 from ssod.export.export_repository import MAX_EXPORT_PAGE_BYTES, ExportCursor, ExportRepository
-from ssod.export.import_repository import ImportRepository, MappingWithApplication, StoreRows
+from ssod.export.import_repository import ImportRepository, MappingWithApplication, ReplacedRows, StoreRows
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
 
@@ -49,13 +50,13 @@ def test_entries_are_refused_if_their_application_has_changed(database: Database
     judged_by = store.find_existing(rows).applications
     changed = applications.put(Application("app", "changed", "", False, (), (), (), 0), None)
     with pytest.raises(VersionConflict):
-        store.insert_rows(rows, None, now, judged_by)
+        store.write_rows(rows, None, now, judged_by)
     applications.delete("app", with_data=False)
     with pytest.raises(VersionConflict):
-        store.insert_rows(rows, None, now, [changed])
+        store.write_rows(rows, None, now, [changed])
     applications.put(changed, None)
-    store.insert_rows(rows, None, now, store.find_existing(rows).applications)
-    assert [each.name for each in applications.list_configs("app")] == ["in"]
+    store.write_rows(rows, None, now, store.find_existing(rows).applications)
+    assert [each.name for each in ConfigRepository(database).list_configs("app")] == ["in"]
 
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
@@ -80,7 +81,7 @@ def fill_store(database: Database, ciphertext: bytes = b"e") -> StoreRows:
             rows.mappings.append(MappingWithApplication(f"m{number}", EncryptedMapping(mapping, values)))
             rows.unit_credentials.append(UnitCredential(f"u{number}.service", entry, f"c{number}", entry, "a"))
     rows.roles["sso_auditor"] = frozenset({"user:eve"})
-    store.insert_rows(rows, KEY, NOW, [])
+    store.write_rows(rows, KEY, NOW, [])
     return rows._replace(applications=sorted(rows.applications))
 
 
@@ -94,10 +95,38 @@ def test_entries_are_refused_unless_their_key_is_current(database: Database) -> 
         connection.execute(insert(master_key).values(key_id=new_rows, canary=b"canary", created_at=NOW))
         connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": new_rows})
     with pytest.raises(StaleMasterSecret):
-        store.insert_rows(rows, KEY, NOW, judged_by)
+        store.write_rows(rows, KEY, NOW, judged_by)
     assert store.find_existing(rows).configs == []
-    store.insert_rows(rows, new_rows, NOW, judged_by)
+    store.write_rows(rows, new_rows, NOW, judged_by)
     assert store.find_existing(rows).configs == rows.configs
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "UPDATE config SET version = 2",
+        "UPDATE mapping SET version = 2",
+        "UPDATE role_member SET principal = 'user:bob'",
+        "UPDATE unit_credential SET config = 'other'",
+        "UPDATE application SET version = 9",
+        "UPDATE config_value SET field = 'c' WHERE field = 'a'",
+    ],
+)
+def test_nothing_is_replaced_if_an_entry_has_changed_since_the_comparison(database: Database, statement: str) -> None:
+    """In the last case, a field that the import removes has got values."""
+    filled, store = fill_store(database), ImportRepository(database)
+    applications, application = ApplicationRepository(database), filled.applications[0]
+    applications.put(application._replace(fields=(*application.fields, Field("c"))), None)
+    rows = StoreRows(
+        [application], {"sso_auditor": frozenset()}, filled.configs[1:2], filled.mappings[1:2], filled.unit_credentials[:1]
+    )
+    replaced = ReplacedRows(rows, store.find_existing(rows), {("m1", "group:2"): ()})
+    with database.transaction() as connection:
+        connection.execute(text(statement))
+    before = store.find_existing(rows)
+    with pytest.raises(VersionConflict):
+        store.write_rows(StoreRows.empty(), None, NOW, replaced.before.applications, replaced=replaced)
+    assert store.find_existing(rows) == before
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5, 100])

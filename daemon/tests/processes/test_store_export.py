@@ -109,9 +109,10 @@ def test_import_restores_an_exported_store(m1: Server) -> None:
     foretold = m1.ok("POST", IMPORT + "?dry_run=true", exported)
     assert sizes(export_all(m1))["applications"] == 0
     assert m1.ok("POST", IMPORT, exported) == foretold
-    assert foretold == {"created": sizes(exported), "unchanged": dict.fromkeys(sizes(exported), 0)}
+    none = dict.fromkeys(sizes(exported), 0)
+    assert foretold == {"created": sizes(exported), "unchanged": none, "replaced": none, "replacements": []}
     assert export_all(m1) == exported
-    assert m1.ok("POST", IMPORT, exported) == {"created": foretold["unchanged"], "unchanged": foretold["created"]}
+    assert m1.ok("POST", IMPORT, exported) == foretold | {"created": none, "unchanged": sizes(exported)}
     config = m1.ok("GET", "/v1/applications/store/config/in.a?reveal=true")
     assert config["properties"] == {"host": "h", "password": CANARY}
 
@@ -241,13 +242,15 @@ def test_single_entry_can_be_restored_from_an_export(m1: Server) -> None:
     exported = export_all(m1)
     config, alice = exported["configs"][0], exported["mappings"][1]
     path, body = "/v1/applications/store/config/in.a", {"ciphertexts": config["ciphertexts"]}
-    assert m1.ok("PUT", path, body) == {"version": 1, "changes": {"added": [], "changed": [], "removed": []}}
+    version = m1.ok("GET", path)["version"]
+    assert m1.ok("PUT", path, body) == {"version": version, "changes": {"added": [], "changed": [], "removed": []}}
     m1.ok("PUT", path, {"properties": {"password": "another"}})
     assert m1.ok("PUT", path, body)["changes"] == {"added": ["host"], "changed": ["password"], "removed": []}
     assert m1.ok("GET", path + "?reveal=true")["properties"] == {"host": "h", "password": CANARY}
     mapping = {"external_id": "A1", "ciphertexts": alice["ciphertexts"]}
-    written = m1.ok("PUT", "/v1/applications/gateway/mappings/user:alice", mapping)
-    assert (written["version"], written["changes"]["changed"]) == (1, [])
+    path = "/v1/applications/gateway/mappings/user:alice"
+    version, written = m1.ok("GET", path)["version"], m1.ok("PUT", path, mapping)
+    assert (written["version"], written["changes"]["changed"]) == (version, [])
 
 
 @pytest.mark.parametrize(

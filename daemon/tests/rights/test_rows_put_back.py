@@ -18,10 +18,13 @@ from ssod.applications.config_repository import WriteOptions
 from ssod.core.ha.ledger import Ledger
 from ssod.core.rights import RowId, Withdrawal
 from ssod.db.changes import Change
+from ssod.db.records import UnitCredential
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import DatabaseUnavailable, Forbidden, RowNotTrusted, TicketsNotAllowed
+from ssod.export.document import ApplicationEntry, ImportRequest, RoleEntry, UnitCredentialEntry
 from ssod.mappings.service import MappingSpec
+from ssod.schemas.applications import ApplicationType, Field
 
 
 def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) -> None:
@@ -48,6 +51,36 @@ def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) 
         assert not (await m2.repair.repair(ADMIN, dry_run=False)).changed
         assert (await m2.applications.get(ADMIN, "store")).users == ("user:ann",)
         await assert_filled(s2)
+
+    run(scenario)
+
+
+def test_a_restore_brings_back_no_right_that_an_import_has_replaced(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        await fill(m1)
+        await m1.unit_credentials.put_grant(ADMIN, UnitCredential("a.service", "c", "store", "in", "x"), dry_run=False)
+        night = timeline.snapshot()
+        request = ImportRequest(
+            "holdfast store 1",
+            applications=[ApplicationEntry("store", ApplicationType.CONFIG_STORE, True, users=["user:ann"], fields=[Field("x")])],
+            roles=[RoleEntry("sso_auditor", [])],
+            unit_credentials=[UnitCredentialEntry("store", "a.service", "c", "other", "x")],
+        )
+        await m1.importer.import_store(ADMIN, request, replace=True, dry_run=False)
+        await timeline.settle()
+        timeline.stop("m1")
+        timeline.restore_database(night)
+        m1 = await timeline.start("m1")
+        assert await read_value(m1, ANN) == "first"
+        for attempt in (
+            lambda: read_value(m1, BOB),
+            lambda: m1.roles.list_roles(ANN),
+            lambda: m1.unit_credentials.load_value(BOB, "a.service", "c"),
+        ):
+            with pytest.raises(Forbidden):
+                await attempt()
 
     run(scenario)
 

@@ -44,6 +44,19 @@ def read_role_members(connection: Connection) -> Members:
     return members
 
 
+def write_role_members(connection: Connection, role: str, desired: frozenset[str]) -> frozenset[str]:
+    """Returns the earlier members. The transaction must have locked the environment."""
+    columns = t.role_member.c
+    before = read_role_members(connection).get(role, frozenset())
+    delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
+    if added := sorted(desired - before):
+        connection.execute(
+            insert(t.role_member), [signer_of(connection).sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
+        )
+    announce_changes(connection, Change("role", name=role))
+    return before
+
+
 def _sso_disabled_at(connection: Connection, row: Columns) -> datetime | None:
     """If no server has signed that SSO is enabled, it is disabled."""
     signer = signer_of(connection)
@@ -69,20 +82,11 @@ class AccessRepository(Repository):
 
     def replace_role_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
         """Returns the earlier members. This also deletes the rows of the role that do not count."""
-        desired, columns = frozenset(principals), t.role_member.c
         with self._database.transaction() as connection:
-            signer = signer_of(connection)
-            signer.require_keyring()
+            signer_of(connection).require_keyring()
             # let two requests at the same time run one after the other
             read_environment(connection, lock=True)
-            before = read_role_members(connection).get(role, frozenset())
-            delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
-            if added := sorted(desired - before):
-                connection.execute(
-                    insert(t.role_member), [signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
-                )
-            announce_changes(connection, Change("role", name=role))
-            return before
+            return write_role_members(connection, role, frozenset(principals))
 
     def set_sso_disabled(self, disabled_at: datetime | None) -> datetime | None:
         """Disable SSO from `disabled_at` on, unless it is disabled already. If `disabled_at` is None, enable it. Returns when SSO

@@ -13,6 +13,15 @@ from ssod.errors import RoleNotFound, WouldLockOutCaller
 from ssod.schemas import access as schemas
 
 
+def require_no_lockout(caller: Caller, grants: RoleGrants) -> None:
+    """Raises WouldLockOutCaller unless the caller is an SSO administrator with these grants."""
+    if Role.SSO_ADMINISTRATOR not in effective_roles(caller, grants):
+        raise WouldLockOutCaller(
+            f"{caller.name} would not be an SSO administrator any more, and could not undo this",
+            next_step="keep one of your own principals among the members, or let another SSO administrator do it",
+        )
+
+
 class RoleService:
     def __init__(self, repository: AccessRepository, authorizer: Authorizer, executor: BlockingExecutor) -> None:
         self._repository = repository
@@ -37,7 +46,7 @@ class RoleService:
         desired = frozenset(map(check_principal, principals))
         stored = await self._read_stored_members()
         reject_joined_principals(sorted(desired - stored[role]))
-        self._prevent_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}))
+        require_no_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}) | self._authorizer.configured_grants)
         before = stored[role]
         has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in self._repository.rights.problems)
         if (desired != before or has_rejected_rows) and not dry_run:
@@ -53,13 +62,6 @@ class RoleService:
         if self._authorizer.unchecked_grants != RoleGrants():
             raise self._repository.rights.missing_secret_error()
         return self._authorizer.stored_grants.members_by_role()
-
-    def _prevent_lockout(self, caller: Caller, stored: RoleGrants) -> None:
-        if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authorizer.configured_grants):
-            raise WouldLockOutCaller(
-                f"{caller.name} would not be an SSO administrator any more, and could not undo this",
-                next_step="keep one of your own principals among the members, or let another SSO administrator do it",
-            )
 
     def _configured_members(self, role: str) -> list[str]:
         return sorted(self._authorizer.configured_grants.members_by_role()[role])

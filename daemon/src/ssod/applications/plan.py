@@ -68,10 +68,10 @@ def plan_application_change(before: Application | None, desired: Application, us
     if before is None:
         state = "enabled" if desired.enabled else "disabled"
         return Plan(changes=[f"application {desired.name} of the type {desired.type} is created, {state}"], destroys=[])
-    return Plan(changes=_describe_application_changes(before, desired), destroys=_describe_data_losses(before, desired, usage))
+    return Plan(changes=describe_application_changes(before, desired), destroys=describe_data_losses(before, desired, usage))
 
 
-def _describe_application_changes(before: Application, desired: Application) -> list[str]:
+def describe_application_changes(before: Application, desired: Application) -> list[str]:
     changes = ["the deletion that was begun is completed"] if before.deleting else []
     changes += ["the row that was rejected is replaced"] if before.rejected else []
     changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(desired, each)]
@@ -120,7 +120,7 @@ def _describe_flag_changes(before: Flags, desired: Flags) -> list[str]:
     ]
 
 
-def _describe_data_losses(before: Application, desired: Application, usage: ApplicationUsage) -> list[str]:
+def describe_data_losses(before: Application, desired: Application, usage: ApplicationUsage) -> list[str]:
     if before.type != desired.type:
         return describe_data_deletions(usage.all)
     return [

@@ -93,7 +93,7 @@ def require_empty_application(name: str, counts: ApplicationUsageCounts) -> None
         )
 
 
-def _count_application_data(connection: Connection, name: str, fields: Iterable[str]) -> ApplicationUsage:
+def count_application_data(connection: Connection, name: str, fields: Iterable[str]) -> ApplicationUsage:
     def count(table: Table, field: str | None = None) -> int:
         statement = select(func.count()).select_from(table).where(table.c.application == name)
         if field is not None:
@@ -112,7 +112,7 @@ def _count_application_data(connection: Connection, name: str, fields: Iterable[
 
 
 def _require_expected_usage(connection: Connection, name: str, deleting: set[str], expected: ApplicationUsage | None) -> None:
-    if expected is not None and _count_application_data(connection, name, sorted(deleting - {ALL_DATA_MARKER})) != expected:
+    if expected is not None and count_application_data(connection, name, sorted(deleting - {ALL_DATA_MARKER})) != expected:
         raise VersionConflict(
             f"the data of application {name} was changed meanwhile", next_step="look at the plan again and repeat the change"
         )
@@ -192,6 +192,16 @@ def insert_application(
     return application._replace(version=version)
 
 
+def replace_definition(connection: Connection, desired: Application, author: Author) -> Application:
+    """Store a new version, and return it. The caller must have locked the environment, and checked that no data must go."""
+    row = _require_application_row(connection, desired.name)
+    before = application_from_row(connection, row)
+    change = EntryChange(desired.name, "change", fields=changed_properties(before, desired))
+    desired = desired._replace(version=_record_replacement(HistoryWriter(connection, before, author), change, ()))
+    _update_application(connection, desired, row)
+    return desired
+
+
 def changed_properties(before: Application | None, after: Application) -> list[str]:
     names = ("description", "contact", "enabled", "type", "administrators", "users", "fields", "flags", "history")
     return [name for name in names if before is not None and getattr(before, name) != getattr(after, name)]
@@ -218,7 +228,7 @@ class ApplicationRepository(Repository):
 
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:
-            return _count_application_data(connection, name, fields)
+            return count_application_data(connection, name, fields)
 
     def has_old_values(self, name: str) -> bool:
         old = select(t.old_version.c.version).filter_by(application=name).where(t.old_version.c.kind > "application")
@@ -302,7 +312,7 @@ class ApplicationRepository(Repository):
             row = _require_application_row(connection, name)
             application = application_from_row(connection, row)
             if not with_data:
-                require_empty_application(name, _count_application_data(connection, name, ()).all)
+                require_empty_application(name, count_application_data(connection, name, ()).all)
             history = HistoryWriter(connection, application, author)
             if ALL_DATA_MARKER in application.deleting and _is_recorded_as_deleted(connection, name):
                 _delete_grants(connection, name, {ALL_DATA_MARKER})

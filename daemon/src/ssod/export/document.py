@@ -5,6 +5,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 
 from ssod.core import limits
+from ssod.core.history import HistoryLimits
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 STORE_EXPORT_FORMAT: Final = "holdfast store 1"
@@ -30,6 +31,8 @@ class ApplicationEntry(StoreEntry, frozen=True):
     users: list[Principal] = []
     fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     flags: Flags = Flags()
+    # An export leaves out the default limits, so that releases without a history can import it.
+    history: HistoryLimits | msgspec.UnsetType = msgspec.UNSET
 
 
 class RoleEntry(StoreEntry, frozen=True):

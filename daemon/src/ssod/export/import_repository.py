@@ -1,4 +1,4 @@
-"""Adds the rows of an import to the SSO database, and finds existing rows with the same names. Values go in and out
+"""Writes the rows of an import to the SSO database, and finds existing rows with the same names. Values go in and out
 encrypted.
 """
 
@@ -11,9 +11,18 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, select
 
-from ssod.access.repository import read_role_members
-from ssod.applications.repository import insert_application, lock_and_require_current_key
-from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
+from ssod.access.repository import read_role_members, write_role_members
+from ssod.applications.config_repository import WriteOptions, write_config
+from ssod.applications.plan import describe_data_losses
+from ssod.applications.repository import (
+    changed_properties,
+    count_application_data,
+    insert_application,
+    lock_and_require_current_key,
+    removed_fields,
+    replace_definition,
+)
+from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES, read_envelope_key_id
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.mappings import requires_unique_external_ids
 from ssod.core.rights import RowId
@@ -25,13 +34,13 @@ from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.history import EntryChange, HistoryWriter
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
-from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
+from ssod.db.records import Application, ConfigRecord, EncryptedMapping, MappingChange, UnitCredential
 from ssod.db.signing.rows import read_row_with_values
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
-from ssod.mappings.repository import mapping_from_row, mapping_to_row
-from ssod.unit_credentials.repository import grant_from_row
+from ssod.mappings.repository import mapping_from_row, mapping_to_row, write_mappings
+from ssod.unit_credentials.repository import grant_from_row, lock_grant_row, write_grant
 
 
 class MappingWithApplication(NamedTuple):
@@ -60,6 +69,26 @@ class StoreRows(NamedTuple):
         for owned in (self.configs, self.mappings, self.unit_credentials):
             names |= {each.application for each in owned}
         return names
+
+    def names_with_data(self) -> set[str]:
+        """The names of the applications that have a configuration or a mapping in these rows."""
+        return {config.application for config in self.configs} | {mapping.application for mapping in self.mappings}
+
+
+class ReplacedRows(NamedTuple):
+    """`rows` replace stored ones. Each configuration and mapping has the version that it replaces. `before` is the result of
+    `find_existing`. `changed_mapping_fields` says what changes in each mapping, by application and principal.
+    """
+
+    rows: StoreRows
+    before: StoreRows
+    changed_mapping_fields: dict[tuple[str, str], tuple[str, ...]]
+
+
+class NewVersion(NamedTuple):
+    subject: str
+    number: int
+    fields: Sequence[str]
 
 
 def _read_with_values(
@@ -119,38 +148,107 @@ class ImportRepository(Repository):
                 )
             }
 
-    def insert_rows(
+    def find_data_losses(self, replaced: ReplacedRows) -> list[str]:
+        """A sentence for each kind of data that the new definitions of applications would destroy."""
+        with self._database.read_only_connection() as connection:
+            return _find_data_losses(connection, replaced)
+
+    def write_rows(
         self,
         rows: StoreRows,
         key_id: bytes | None,
         now: datetime,
         checked_applications: Sequence[Application],
         author: Author = UNKNOWN_AUTHOR,
-    ) -> None:
-        """Add all rows, or none. `key_id` is the secret that has encrypted all values, or None if there are no values.
+        replaced: ReplacedRows | None = None,
+    ) -> list[NewVersion]:
+        """Add `rows` and store `replaced`: all, or none. Returns the versions that have replaced others. `key_id` is the secret
+        that has encrypted all values, or None if there are no values.
 
         `checked_applications` are the applications as they were when the caller checked the rows. The same transaction checks that
         the secret is the current one (promise 6 in docs/internals/architecture.md). Raises StaleMasterSecret. Raises
-        VersionConflict if a row with the same name exists now, or if an application has changed.
+        VersionConflict if a new row exists now, or if an application or a row to replace has changed.
         """
+        replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty(), {})
         with self._database.transaction() as connection:
             signer_of(connection).require_keyring()
             signer_of(connection).skip_unseen()
             lock_and_require_current_key(connection, key_id)
-            applications = read_applications(connection, rows.application_names())
-            _require_applications_unchanged(rows, applications, checked_applications)
-            applications += [insert_application(connection, each, author) for each in rows.applications]
+            applications: dict[str, Application] = {}
+            for part in (rows, replaced.rows):
+                found = read_applications(connection, part.application_names())
+                _require_applications_unchanged(part, found, checked_applications)
+                applications |= {each.name: each for each in found}
+            if _find_data_losses(connection, replaced):
+                raise _changed_meanwhile("the data of an application")
+            versions = []
+            for each in replaced.rows.applications:
+                before, applications[each.name] = applications[each.name], replace_definition(connection, each, author)
+                versions.append(NewVersion(each.name, applications[each.name].version, changed_properties(before, each)))
+            applications |= {each.name: insert_application(connection, each, author) for each in rows.applications}
             members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
             _insert_signed(connection, ROLE_MEMBERS, members)
-            for application in applications:
-                configs = [each for each in rows.configs if each.application == application.name]
-                mappings = [each.sealed for each in rows.mappings if each.application == application.name]
-                if configs or mappings:
-                    history = HistoryWriter(connection, application, author)
-                    _insert_configs(history, configs, key_id, now)
-                    _insert_mappings(history, mappings, key_id, now)
+            for name in sorted(rows.names_with_data() | replaced.rows.names_with_data()):
+                history = HistoryWriter(connection, applications[name], author)
+                # Replace first, because a new mapping may take the account that a replaced one gives up.
+                versions += _replace_data(history, replaced, key_id, now)
+                _insert_configs(history, [each for each in rows.configs if each.application == name], key_id, now)
+                _insert_mappings(history, [each.sealed for each in rows.mappings if each.application == name], key_id, now)
             _insert_signed(connection, UNIT_GRANTS, [unit._asdict() for unit in rows.unit_credentials])
+            _replace_roles_and_grants(connection, replaced)
             announce_changes(connection, *_import_change_events(rows))
+            return versions
+
+
+def _changed_meanwhile(subject: str) -> VersionConflict:
+    return VersionConflict(f"{subject} was changed meanwhile", next_step="run it again")
+
+
+def _find_data_losses(connection: Connection, replaced: ReplacedRows) -> list[str]:
+    stored = {each.name: each for each in replaced.before.applications}
+    sentences = []
+    for desired in replaced.rows.applications:
+        before, losses = stored[desired.name], []
+        if (removed := removed_fields(before, desired)) or before.type != desired.type:
+            losses = describe_data_losses(before, desired, count_application_data(connection, desired.name, removed))
+        # Refuse this even if there are no old versions yet, because the import may be about to make some.
+        if desired.history.at_least(before.history) != desired.history:
+            losses.append("the limits of its history are lowered")
+        sentences += [f"replacing application {desired.name} would lose data: {loss}" for loss in losses]
+    return sentences
+
+
+def _replace_data(history: HistoryWriter, replaced: ReplacedRows, key_id: bytes | None, now: datetime) -> list[NewVersion]:
+    """Replace the configurations and mappings of one application."""
+    name, versions = history.application.name, []
+    for config in replaced.rows.configs:
+        if config.application == name:
+            written = write_config(history, config._replace(updated_at=now), key_id, WriteOptions(if_version=config.version))
+            versions.append(NewVersion(f"{name}/{config.name}", written.version, written.changes.names))
+    changes = [
+        MappingChange(
+            mapping._replace(key_ids={field: read_envelope_key_id(each) for field, each in envelopes.items()}),
+            envelopes,
+            fields=replaced.changed_mapping_fields[name, mapping.principal],
+        )
+        for application, (mapping, envelopes) in replaced.rows.mappings
+        if application == name
+    ]
+    if changes:
+        numbers = write_mappings(history, changes, now)
+        versions += [NewVersion(f"{name}/{c.mapping.principal}", n, c.fields) for c, n in zip(changes, numbers, strict=True)]
+    return versions
+
+
+def _replace_roles_and_grants(connection: Connection, replaced: ReplacedRows) -> None:
+    for role, members in replaced.rows.roles.items():
+        if write_role_members(connection, role, members) != replaced.before.roles[role]:
+            raise _changed_meanwhile(f"role {role}")
+    for grant in replaced.rows.unit_credentials:
+        row = lock_grant_row(connection, grant)
+        if row is None or grant_from_row(row) not in replaced.before.unit_credentials:
+            raise _changed_meanwhile(f"credential {grant.credential} of unit {grant.unit}")
+        write_grant(connection, grant, row)
 
 
 def _require_applications_unchanged(
@@ -161,8 +259,8 @@ def _require_applications_unchanged(
     """
     owners = rows.application_names()
     if applications != [each for each in checked_applications if each.name in owners]:
-        raise VersionConflict("an application was changed meanwhile", next_step="run it again")
-    with_data = {config.application for config in rows.configs} | {mapping.application for mapping in rows.mappings}
+        raise _changed_meanwhile("an application")
+    with_data = rows.names_with_data()
     deleted = [each.name for each in applications if each.visible_to_callers is None and each.name in with_data]
     if deleted:
         raise VersionConflict(

@@ -11,6 +11,7 @@ from ssod.export.importer import StoreImporter
 from ssod.schemas.export import Imported
 
 EXPORT_CURSOR_PARAMETER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
+REPLACE_PARAMETER = QueryParameter("replace", bool, "Replace entries that exist and are different, instead of refusing them.")
 
 
 class ExportRoutes(RouteGroup):
@@ -34,9 +35,11 @@ class ExportRoutes(RouteGroup):
         "/v1/import",
         "Import an exported store: all entries, or none",
         "import store",
-        query=(DRY_RUN_PARAMETER,),
+        query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER),
         problems=(ImportRefused, *WRITE_ERRORS),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def import_store(self, request: Request, body: ImportRequest) -> Imported:
-        return await self._importer.import_store(request.call, body, dry_run=request.query_flag("dry_run"))
+        return await self._importer.import_store(
+            request.call, body, replace=request.query_flag("replace"), dry_run=request.query_flag("dry_run")
+        )

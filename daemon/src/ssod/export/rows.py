@@ -8,11 +8,13 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import TypeVar
 
+from msgspec import UNSET
 from msgspec.structs import asdict
 
 from ssod.applications.plan import unusable_application_reasons
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.crypto import envelope
+from ssod.core.history import DEFAULT_HISTORY_LIMITS
 from ssod.core.import_selection import describe_unmatched_selectors, entry_selectors
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.core.names import require_valid_name
@@ -44,6 +46,7 @@ def rows_to_export_page(environment_id: str, rows: StoreRows, next_page: str | N
                 users=list(a.users),
                 fields=list(a.fields),
                 flags=a.flags,
+                history=UNSET if a.history == DEFAULT_HISTORY_LIMITS else a.history,
             )
             for a in rows.applications
         ],
@@ -132,6 +135,7 @@ def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:
                 0,
                 a.type,
                 a.flags,
+                history=DEFAULT_HISTORY_LIMITS if a.history is UNSET else a.history,
             )
             for a in store.applications
         ],

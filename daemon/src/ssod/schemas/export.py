@@ -11,10 +11,20 @@ class Counts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     unit_credentials: int = 0
 
 
+class Replacement(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An entry that an import replaces. `section` is its list in the export. `changes` are sentences, and contain no value."""
+
+    section: str
+    entry: str
+    changes: list[str]
+
+
 class Imported(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The result of an import: how many entries were created (or would be, in a dry run), and how many existed already with the
-    same content.
+    """The result of an import: how many entries were created or replaced (or would be, in a dry run), and how many existed
+    already with the same content.
     """
 
     created: Counts
     unchanged: Counts
+    replaced: Counts = Counts()
+    replacements: list[Replacement] = []

@@ -60,6 +60,20 @@ def valid_grants(connection: Connection, rows: Iterable[Any]) -> list[UnitCreden
     return [grant_from_row(row) for row, verdict in verdicts if verdict.grants]
 
 
+def lock_grant_row(connection: Connection, grant: UnitCredential) -> Any:
+    """The stored row with the same unit and credential, or None."""
+    condition = _unit_grant_condition(grant.unit, grant.credential)
+    return connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
+
+
+def write_grant(connection: Connection, grant: UnitCredential, row: Any) -> None:
+    """`row` is the result of `lock_grant_row`."""
+    condition = _unit_grant_condition(grant.unit, grant.credential)
+    signed = signer_of(connection).sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
+    connection.execute((insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)).values(signed))
+    announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
+
+
 class UnitCredentialRepository(Repository):
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
@@ -80,20 +94,13 @@ class UnitCredentialRepository(Repository):
 
     def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
-        condition = _unit_grant_condition(grant.unit, grant.credential)
         with self._database.transaction() as connection:
             read_environment(connection, lock=True)  # let requests run one after the other, to find conflicts
             _reject_conflicting_grant(connection, grant)
-            row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
+            row = lock_grant_row(connection, grant)
             changed = row is None or valid_grants(connection, [row]) != [grant]
             if changed and not dry_run:
-                statement = insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)
-                connection.execute(
-                    statement.values(
-                        signer_of(connection).sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
-                    )
-                )
-                announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
+                write_grant(connection, grant, row)
             return changed
 
     def delete(self, application: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:

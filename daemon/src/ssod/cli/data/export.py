@@ -20,7 +20,7 @@ from ssod.cli.common.steps import ChangeStep
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import Page, render_export
 from ssod.cli.formats.import_batches import ImportBatch, split_import_batches
-from ssod.schemas.export import Counts, Imported
+from ssod.schemas.export import Counts, Imported, Replacement
 
 
 def export(
@@ -65,49 +65,77 @@ def import_store(
             help="Import only this application with its data, or only this configuration or mapping; can be repeated.",
         ),
     ] = None,
+    replace: Annotated[
+        bool, typer.Option("--replace", help="Replace entries that exist and are different. Try it with --dry-run first.")
+    ] = False,
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
     """Import a file that `export` has written.
 
-    Existing entries are left alone if they are equal. If one is different, the import is refused.
+    Existing entries are left alone if they are equal. If one is different, the import is refused, unless you give --replace. An
+    import deletes no entry.
     """
     session = get_session(context)
     with open_seekable(file) as stream:
         with progress_bar(stream_size(stream), "entries read", quiet=as_json) as advance:
             entries = ExportFile(file, stream, advance, only or ())
-        importer = ImportRun(session, str(file), dry_run=dry_run)
-        with progress_bar(entries.counts.total(), "entries", quiet=as_json) as advance:
-            for batch in split_import_batches(entries, importer.application_exists if dry_run else None):
-                importer.import_batch(batch)
-                advance(importer.processed_count, importer.processed_count)
+        if replace and not dry_run:
+            # Otherwise, a file of another environment would replace applications and roles before ssod refuses its first value.
+            ImportRun(session, str(file), replace=True, dry_run=True).import_file(entries, quiet=as_json)
+        run = ImportRun(session, str(file), replace=replace, dry_run=dry_run)
+        run.import_file(entries, quiet=as_json)
     if as_json:
-        print_indented_json(msgspec.json.encode({"created": importer.created, "unchanged": importer.unchanged}))
-        return
-    for name, count in importer.created.items():
-        if count or importer.unchanged[name]:
-            verb = "would be added" if dry_run else "added"
-            echo(f"{name.replace('_', ' ')}: {count} {verb}, {importer.unchanged[name]} there already")
-    if not importer.processed_count:
+        report = {"created": run.created, "unchanged": run.unchanged, "replaced": run.replaced, "replacements": run.replacements}
+        print_indented_json(msgspec.json.encode(report))
+    else:
+        _print_import_report(run, replace=replace, dry_run=dry_run)
+
+
+def _print_import_report(run: "ImportRun", *, replace: bool, dry_run: bool) -> None:
+    would_be = "would be " if dry_run else ""
+    for replacement in run.replacements:
+        echo(f"{replacement.entry} {would_be or 'was '}replaced:")
+        for change in replacement.changes:
+            echo(f"  - {change}")
+    for name, count in run.created.items():
+        if count or run.replaced[name] or run.unchanged[name]:
+            replaced = f"{run.replaced[name]} {would_be}replaced, " if replace else ""
+            echo(f"{name.replace('_', ' ')}: {count} {would_be}added, {replaced}{run.unchanged[name]} there already")
+    if not run.processed_count:
         echo("the file has no entries")
 
 
 class ImportRun:
     """The progress of an import."""
 
-    def __init__(self, session: CliSession, source: str, *, dry_run: bool) -> None:
+    def __init__(self, session: CliSession, source: str, *, dry_run: bool, replace: bool = False) -> None:
         self._client = session.client
         self._steps = session.steps
         self._source = source
         self._dry_run = dry_run
-        self.created, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _ in range(2))
+        self._replace = replace
+        self.created, self.replaced, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _ in range(3))
+        self.replacements: list[Replacement] = []
         self._exists: dict[str, bool] = {}
 
     @property
     def processed_count(self) -> int:
-        return sum(self.created.values()) + sum(self.unchanged.values())
+        return self._written_count + sum(self.unchanged.values())
 
-    def application_exists(self, application: str) -> bool:
+    @property
+    def _written_count(self) -> int:
+        return sum(self.created.values()) + sum(self.replaced.values())
+
+    def import_file(self, entries: ExportFile, *, quiet: bool) -> None:
+        with progress_bar(entries.counts.total(), "entries checked" if self._dry_run else "entries", quiet=quiet) as advance:
+            for batch in split_import_batches(entries, self._keeps_application if self._dry_run else None):
+                self.import_batch(batch)
+                advance(self.processed_count, self.processed_count)
+
+    def _keeps_application(self, application: str) -> bool:
+        if self._replace:
+            return False
         if application not in self._exists:
             document = self._client.get_or_none(api_path("applications", application), dict, "application-not-found")
             self._exists[application] = document is not None
@@ -117,16 +145,18 @@ class ImportRun:
         try:
             response = self._send_batch(batch)
         except CliError as error:
-            added = sum(self.created.values())
-            if added and not self._dry_run:
-                error.message += f" (imported before that: {added} entries; they stay, and the same command continues from there)"
+            if (written := self._written_count) and not self._dry_run:
+                error.message += f" (imported before that: {written} entries; they stay, and the same command continues from there)"
             raise
+        # A batch of a dry run also has applications that its entries need. Do not count them again.
         if batch.section:
             self.created[batch.section] += getattr(response.created, batch.section)
+            self.replaced[batch.section] += getattr(response.replaced, batch.section)
             self.unchanged[batch.section] += getattr(response.unchanged, batch.section)
+            self.replacements += [each for each in response.replacements if each.section == batch.section]
 
     def _send_batch(self, batch: ImportBatch) -> Imported:
-        path = api_path("import")
+        path = api_path("import", query={"replace": "true"} if self._replace else None)
         if self._dry_run:
             return self._client.preview_change("POST", path, batch.body, Imported).document
         check_command = "ssoctl export"

@@ -190,7 +190,8 @@ def _application_stub(application: Entry) -> msgspec.Raw:
     fields = application.get("fields")
     names = [{"name": field.get("name")} for field in fields if isinstance(field, dict)] if isinstance(fields, list) else []
     stub = {"name": application.get("name"), "type": application.get("type"), "enabled": False, "fields": names}
-    return msgspec.Raw(msgspec.json.encode(stub))
+    limits = {"history": application["history"]} if "history" in application else {}
+    return msgspec.Raw(msgspec.json.encode(stub | limits))
 
 
 def _parse_canonical_export(stream: BinaryIO) -> Iterator[ExportFileItem]:

@@ -32,10 +32,10 @@ class ImportBatch(NamedTuple):
     size: int
 
 
-def split_import_batches(entries: ImportEntrySource, application_exists: Callable[[str], bool] | None) -> Iterator[ImportBatch]:
-    """Yield the requests that import these entries. For a dry run, `application_exists` must return whether ssod has the
-    application with a given name. A dry run creates no applications, so each request then also contains the missing applications
-    that its entries need.
+def split_import_batches(entries: ImportEntrySource, keeps_application: Callable[[str], bool] | None) -> Iterator[ImportBatch]:
+    """Yield the requests that import these entries. For a dry run, `keeps_application` must return whether the import leaves the
+    application with a given name as it is. A dry run writes no applications, so each request then also contains the other
+    applications that its entries need.
     """
     disabled = set(entries.disabled)
     for section, chunk in _chunk_entries_by_section(entries):
@@ -43,9 +43,9 @@ def split_import_batches(entries: ImportEntrySource, application_exists: Callabl
         if section == "mappings":
             body["disabled_by_user"] = [_mapping_reference(entry) for entry in chunk if mapping_id_hash(entry) in disabled]
             disabled.difference_update(map(mapping_id_hash, chunk))
-        if application_exists and section not in {"applications", "roles"}:
+        if keeps_application and section not in {"applications", "roles"}:
             needed = sorted({str(entry.get("application")) for entry in chunk} & entries.applications.keys())
-            body["applications"] = [entries.applications[name] for name in needed if not application_exists(name)]
+            body["applications"] = [entries.applications[name] for name in needed if not keeps_application(name)]
         yield ImportBatch(body, section, len(chunk))
     if disabled:
         # These entries name mappings that are not in the file. Send them anyway, so that ssod refuses them with its own message.
