@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 
@@ -17,8 +18,9 @@ def test_version_is_printed_without_asking_ssod(fake: FakeSsod, ssoctl: Ssoctl) 
     assert (process.returncode, process.stdout, fake.requests) == (0, f"{__version__}\n", [])
 
 
-def test_status_does_not_load_database_or_cryptography_modules(ssoctl: Ssoctl) -> None:
-    probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
+@pytest.mark.parametrize("words", [["status"], ["config", "get", "billing", "prod"]])
+def test_common_commands_do_not_load_database_or_cryptography_modules(ssoctl: Ssoctl, words: list[str]) -> None:
+    probe = f"import sys, ssod.cli.main as m; m.run(['--socket', '/absent', *{words}]); print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
     loaded = {name.partition(".")[0] for name in result.stdout.split()}
     assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvicorn", "pyrage", "httpcore"}

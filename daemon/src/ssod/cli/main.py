@@ -30,6 +30,7 @@ COMMANDS_BY_HELP_PANEL = {
         "config": ("data.config", "app"),
         "mapping": ("data.mappings", "app"),
         "application": ("data.applications", "app"),
+        "changes": ("data.changes", "changes"),
         "credentials": ("data.credentials", "credentials_app"),
         "exec": ("data.execute", "execute"),
         "encrypt": ("data.cipher", "encrypt"),
@@ -92,6 +93,7 @@ def ssoctl(
       ssoctl status                                  show the state of all servers
       ssoctl config get billing prod                 show a configuration
       ssoctl config put billing prod --ask password  change a password
+      ssoctl config rollback billing prod            undo the last change
       ssoctl exec billing prod -- ./report           run a program with its values
       ssoctl config --help                           explain a command
     """

@@ -11,6 +11,8 @@ from ssod.core.limits import MAX_HISTORY_DAYS, MAX_HISTORY_VERSIONS
 
 EntryKind = Literal["application", "config", "mapping"]
 Action = Literal["create", "change", "rollback", "delete", "undelete", "destroy"]
+# What a rollback does. "none": the entry is as it should be. "skip": it cannot be brought back.
+StepAction = Literal["rollback", "undelete", "delete", "none", "skip"]
 # What has become of a version.
 #   current     programs get it
 #   kept        it was replaced, and can be brought back

@@ -1,16 +1,13 @@
 """Decides what a rollback or an undelete does with each configuration or mapping."""
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 
 from ssod.core.crypto.old_version import VersionContent
-from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, changed_names
+from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAction, changed_names
 from ssod.errors import VersionConflict
-
-# "none": the entry is as it should be. "skip": it cannot be brought back.
-StepAction = Literal["rollback", "undelete", "delete", "none", "skip"]
 
 GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
 

@@ -2,8 +2,7 @@
 
 from typing import Annotated
 
-from ssod.core.history import Action, EntryKind, HistoryLimits, VersionState
-from ssod.core.restore import StepAction
+from ssod.core.history import Action, EntryKind, HistoryLimits, StepAction, VersionState
 from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Time
 
 

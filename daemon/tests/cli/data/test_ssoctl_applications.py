@@ -73,7 +73,7 @@ def test_put_reports_data_loss_and_accepts_it_only_with_the_option(fake: FakeSso
     assert "  - field password is deleted from 3 configurations\n" in refused.err
     preview = ssoctl("application", "put", "billing", "-", "--dry-run", "--accept-data-loss", stdin=text)
     assert (preview.code, preview.out.splitlines()[0]) == (0, "application billing, version 7 (dry run)")
-    assert "  WOULD BE LOST: field password is deleted from 3 configurations\n" in preview.out
+    assert "  WOULD BE DELETED: field password is deleted from 3 configurations\n" in preview.out
     assert [request.body.get("data_loss") for request in fake.requests] == [None, "accept"]
 
 
@@ -99,6 +99,7 @@ def test_users_refuses_empty_changes_and_removal_of_absent_users(fake: FakeSsod,
 
 
 def test_delete_requires_yes_and_can_delete_the_data_too(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    """This works even if ssod refuses to show the application."""
     destroys = {"destroys": ["2 configurations are deleted"]}
     fake.answers |= {
         "DELETE /v1/applications/billing": problem(409, "application-in-use"),
@@ -108,6 +109,9 @@ def test_delete_requires_yes_and_can_delete_the_data_too(fake: FakeSsod, ssoctl:
     assert ssoctl("application", "delete", "billing").code == 2
     assert ssoctl("application", "delete", "billing", "--yes").code == 1
     result = ssoctl("application", "delete", "billing", "--with-data", "--yes")
-    assert (result.code, result.out) == (0, "application billing is deleted\n  2 configurations are deleted\n")
+    assert (result.code, result.out) == (
+        0,
+        "application billing is deleted: its values may be lost\n  2 configurations are deleted\n",
+    )
     assert ssoctl("application", "delete", "billing", "--with-data", "--dry-run").out.startswith("application billing would be")
     assert json.loads(ssoctl("application", "delete", "billing", "--with-data", "--yes", "--json").out) == destroys

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from fake_ssod import FakeSsod, Reply, Request, ok, problem
+from fake_ssod import FakeSsod, Reply, problem
 from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import APPLICATION, KEY
 
@@ -119,24 +119,13 @@ def test_put_refuses_broken_json_without_quoting_it(config_ssod: FakeSsod, ssoct
     assert CANARY not in result.err + result.out
 
 
-def test_set_keeps_other_properties_including_masked_ones(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
-    result = ssoctl("config", "put", "billing", "db", "--set", "host=new=er")
-    assert result.code == 0
-    assert config_ssod.requests[-1].body == {"properties": {"host": "new=er", "password": CANARY}, "if_version": 3}
-    assert CANARY not in result.out + result.err
-
-
-def test_set_does_not_request_masked_values_if_there_are_none(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
-    config_ssod.answers[f"GET {PATH}"] = MASKED_CONFIG | {"masked": []}
-    ssoctl("config", "put", "billing", "db", "--set", "host=new")
-    assert not any("reveal" in asked for asked in config_ssod.request_lines())
-
-
-def test_set_creates_a_missing_configuration(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
-    """Version 0 in the request means that the configuration must not exist yet."""
-    config_ssod.answers[f"GET {PATH}"] = problem(404, "config-not-found")
-    assert ssoctl("config", "put", "billing", "db", "--set", "host=new").code == 0
-    assert config_ssod.requests[-1].body == {"properties": {"host": "new"}, "if_version": 0}
+@pytest.mark.parametrize(("options", "condition"), [([], {}), (["--if-version", "3"], {"if_version": 3})])
+def test_set_lets_ssod_merge_and_reads_no_value(
+    config_ssod: FakeSsod, ssoctl: Ssoctl, options: list[str], condition: dict[str, int]
+) -> None:
+    assert ssoctl("config", "put", "billing", "db", "--set", "host=new=er", *options).code == 0
+    assert config_ssod.requests[-1].body == {"properties": {"host": "new=er"}, "merge": True, **condition}
+    assert config_ssod.request_lines() == ["GET /v1/applications/billing", f"PUT {PATH}"]
 
 
 def test_set_with_a_file_does_not_read_the_stored_properties(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -170,28 +159,22 @@ def test_put_requires_input(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert config_ssod.requests == []
 
 
-def test_set_fails_if_somebody_else_changed_the_configuration(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
-    def put(request: Request) -> Reply:
-        return problem(409, "version-conflict") if request.body["if_version"] == 3 else ok(PUT_RESPONSE)
-
-    config_ssod.answers[f"PUT {PATH}"] = put
-    assert ssoctl("config", "put", "billing", "db", "--set", "host=new").code == 1
-
-
 def test_delete_requires_yes_except_for_a_dry_run(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert ssoctl("config", "delete", "billing", "db").code == 2
-    assert ssoctl("config", "delete", "billing", "db", "--dry-run").out == "billing/db, version 3, would be deleted\n"
-    assert ssoctl("config", "delete", "billing", "db", "--yes").out == "billing/db, version 3, is deleted\n"
-    assert config_ssod.request_lines() == [f"DELETE {PATH}?dry_run=true", f"DELETE {PATH}"]
+    assert ssoctl("config", "delete", "billing", "db", "--dry-run").out.startswith("billing/db, version 3, would be deleted: ")
+    assert ssoctl("config", "delete", "billing", "db", "--yes").out.startswith("billing/db, version 3, is deleted: ")
+    assert [line for line in config_ssod.request_lines() if not line.startswith("GET")] == [
+        f"DELETE {PATH}?dry_run=true",
+        f"DELETE {PATH}",
+    ]
 
 
 @pytest.mark.parametrize("value", [f"{CANARY}\n", CANARY, f"{CANARY}\r\n"])
 def test_ask_reads_one_masked_field_from_standard_input(config_ssod: FakeSsod, ssoctl: Ssoctl, value: str) -> None:
     """The other properties stay the same."""
-    config_ssod.answers[f"GET {PATH}?reveal=true"] = MASKED_CONFIG | {"properties": {"host": "h", "password": "old"}}
     result = ssoctl("config", "put", "billing", "db", "--ask", "password", stdin=value.encode())
     assert result.code == 0, result.err
-    assert config_ssod.requests[-1].body == {"properties": {"host": "h", "password": CANARY}, "if_version": 3}
+    assert config_ssod.requests[-1].body == {"properties": {"password": CANARY}, "merge": True}
     assert CANARY not in result.out + result.err
 
 
@@ -218,7 +201,7 @@ def test_ask_changes_only_a_single_line(config_ssod: FakeSsod, ssoctl: Ssoctl, p
 def test_file_is_stored_byte_for_byte(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, value: str) -> None:
     (tmp_path / "a=b").write_bytes(value.encode())
     assert ssoctl(*PUT, "--file", f"password={tmp_path}/a=b", "--file", "key=-", stdin=value.encode()).code == 0
-    assert config_ssod.requests[-1].body == {"properties": {"host": "h", "password": value, "key": value}, "if_version": 3}
+    assert config_ssod.requests[-1].body == {"properties": {"password": value, "key": value}, "merge": True}
 
 
 @pytest.mark.parametrize(("value", "warned"), [(b"a\n", True), (b"a\n\n", True), (b"a\nb\n", False)])

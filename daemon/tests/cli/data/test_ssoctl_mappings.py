@@ -144,12 +144,16 @@ def test_disable_and_enable_keep_the_other_settings(mapping_ssod: FakeSsod, ssoc
 
 def test_delete_requires_yes_except_for_a_dry_run(mapping_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert ssoctl("mapping", "delete", "billing", "user:alice").code == 2
-    assert (
-        ssoctl("mapping", "delete", "billing", "user:alice", "--dry-run").out == "billing/user:alice, version 3, would be deleted\n"
+    assert ssoctl("mapping", "delete", "billing", "user:alice", "--dry-run").out.startswith(
+        "billing/user:alice, version 3, would be deleted: "
     )
     assert ssoctl("mapping", "delete", "billing", "user:alice", "--yes").code == 0
     assert ssoctl("mapping", "delete", "billing", "own", "--yes").code == 0
-    assert mapping_ssod.request_lines() == [f"DELETE {PATH}?dry_run=true", f"DELETE {PATH}", f"DELETE {OWN}"]
+    assert [line for line in mapping_ssod.request_lines() if not line.startswith("GET")] == [
+        f"DELETE {PATH}?dry_run=true",
+        f"DELETE {PATH}",
+        f"DELETE {OWN}",
+    ]
 
 
 def test_credentials_get_shows_the_callers_credentials(mapping_ssod: FakeSsod, ssoctl: Ssoctl) -> None:

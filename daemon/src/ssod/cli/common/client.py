@@ -2,7 +2,7 @@
 
 import http.client
 import socket
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,6 +25,8 @@ GET_TIMEOUT_SECONDS = 15.0
 CHANGE_TIMEOUT_SECONDS = 180.0
 # A whole batch of the largest values is smaller than this. A larger answer cannot come from ssod.
 MAX_RESPONSE_BYTES = 256 * 1024 * 1024
+# An attempt conflicts only if another write has succeeded. So this limit ends only a loop with a server that contradicts itself.
+MAX_CONFLICTS = 200
 
 T = TypeVar("T")
 Body = Mapping[str, object] | None
@@ -159,6 +161,17 @@ class SsodClient:
         if len(raw) > MAX_RESPONSE_BYTES:
             raise _unexpected_response_error("an answer that is too large", step)
         return response.status, raw
+
+
+def repeat_on_conflict(attempt: Callable[[], None]) -> None:
+    """Call `attempt` until nobody else has written first. It must read the present version, and write only if that is unchanged."""
+    for _ in range(MAX_CONFLICTS):
+        try:
+            return attempt()
+        except ProblemError as problem:
+            if problem.name != "version-conflict":
+                raise
+    return attempt()
 
 
 def parse_problem(status: int, raw: bytes) -> CliError:

@@ -5,6 +5,7 @@ import select
 import sys
 import termios
 import tty
+from collections.abc import Sequence
 from getpass import getpass
 from typing import TextIO
 
@@ -45,12 +46,13 @@ def is_output_on_terminal() -> bool:
     return sys.stdout.isatty() or sys.stderr.isatty()
 
 
-def confirm_on_tty(action: str) -> None:
-    """Like `confirm`, but also asks if standard input or standard error is a pipe."""
+def confirm_on_tty(action: str, plan: Sequence[str] = ()) -> None:
+    """Like `confirm`, but also asks if standard input or standard error is a pipe. It shows the lines of `plan` first."""
     with (
         open("/dev/tty", encoding="utf-8", errors="replace") as terminal,
         open("/dev/tty", "w", encoding="utf-8", errors="replace") as screen,
     ):
+        screen.writelines(f"{escape_for_terminal(line)}\n" for line in plan)
         _ask_yes_no(action, terminal, screen)
 
 

@@ -7,10 +7,13 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True)
 class ChangeStep:
-    """A change: its description, and the command that shows whether it happened."""
+    """A change: its description, and the command that shows whether it happened. If the change is one of many parts,
+    `resume_command` does the rest.
+    """
 
     description: str
     check_command: str
+    resume_command: str = ""
 
 
 @dataclass
@@ -30,7 +33,8 @@ class ChangeStepLog:
             self.running = None
             raise
         self.running = None
-        self.done.append(step)
+        if not step.resume_command or step not in self.done:
+            self.done.append(step)
 
     def interruption_report(self) -> list[str]:
         """The lines to print after an interruption."""
@@ -41,4 +45,7 @@ class ChangeStepLog:
             lines.append("not done: the rest")
         else:
             lines.append("nothing was changed")
+        last = self.running or (self.done[-1] if self.done else None)
+        if last and last.resume_command:
+            lines.append(f"to continue, run: {last.resume_command}")
         return lines

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ssod.cli.common.output import escape_for_terminal
+from ssod.core.history import HistoryLimits
 from ssod.schemas.access import Roles
 from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
 from ssod.schemas.mappings import Credentials, Mapping
@@ -174,9 +175,21 @@ def application_table(application: Application) -> Table:
                 "flags",
                 ", ".join(f"{name} {_format_flag(value)}" for name, value in msgspec.structs.asdict(application.flags).items()),
             ),
+            ("history", f"keeps {describe_limits(application.history)}"),
             ("version", format_number(application.version)),
         ]
     )
+
+
+def describe_limits(limits: HistoryLimits) -> str:
+    if not limits.versions:
+        return "no old versions, and no deleted entries"
+    versions = "no old versions" if limits.versions == 1 else f"the last {limits.versions} versions"
+    return f"{versions}, and {f'deleted entries for {format_days(limits.days)}' if limits.days else 'no deleted entries'}"
+
+
+def format_days(days: int) -> str:
+    return "1 day" if days == 1 else f"{days} days"
 
 
 def _format_flag(value: bool | int) -> str:

@@ -1,12 +1,13 @@
 """`ssoctl application`: the applications, who may use them, and the fields of their configurations."""
 
+from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated
 
 import msgspec
 import typer
 
-from ssod.cli.common.client import SsodClient, api_path
+from ssod.cli.common.client import SsodClient, api_path, repeat_on_conflict
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
@@ -16,6 +17,8 @@ from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import application_table, applications_table
+from ssod.cli.data.application_rollback import rollback, undelete
+from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
 
 app = typer.Typer(no_args_is_help=True, help="Manage applications, their users and their fields.")
@@ -91,20 +94,23 @@ def _put_application(client: SsodClient, name: str, body: dict[str, object], *, 
     echo(f"application {application.name}, version {application.version}{' (dry run)' if dry_run else ''}")
     for line in plan.changes:
         echo(f"  {line}")
+    is_kept = application.history.versions > 1 and application.history.days > 0
     for line in plan.destroys:
-        echo(f"  {'LOST' if not dry_run else 'WOULD BE LOST'}: {line}")
+        echo(f"  {'WOULD BE ' if dry_run else ''}{'DELETED' if is_kept else 'LOST'}: {line}")
+    if plan.destroys and is_kept:
+        echo(f"`ssoctl application rollback {name} --to TIME` brings back what the history still has")
 
 
 @app.command()
 def enable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Enable an application. This is refused if nobody could use it."""
-    _patch_application(get_session(context).client, name, {"enabled": True}, dry_run=dry_run, as_json=as_json)
+    _patch_application(get_session(context).client, name, lambda _: {"enabled": True}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
 def disable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Disable an application on every server. Nobody is given its data, but the data is kept."""
-    _patch_application(get_session(context).client, name, {"enabled": False}, dry_run=dry_run, as_json=as_json)
+    _patch_application(get_session(context).client, name, lambda _: {"enabled": False}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -127,19 +133,26 @@ def users(
     client = get_session(context).client
     if not add and not remove:
         raise UsageError("nothing to change", next_step="use --add or --remove with a principal")
-    current = client.get(api_path("applications", name), Application).document.users
-    absent = sorted(exclude_principals(set(remove or []), current))
-    if absent:
-        raise UsageError(f"not among the users of {name}, and nothing was changed: {', '.join(absent)}")
-    new_users = [*exclude_principals(current, remove or []), *exclude_principals(add or [], current)]
-    _patch_application(client, name, {"users": new_users}, dry_run=dry_run, as_json=as_json)
+
+    def change_users(current: Application) -> dict[str, object]:
+        if absent := sorted(exclude_principals(set(remove or []), current.users)):
+            raise UsageError(f"not among the users of {name}, and nothing was changed: {', '.join(absent)}")
+        return {"users": [*exclude_principals(current.users, remove or []), *exclude_principals(add or [], current.users)]}
+
+    _patch_application(client, name, change_users, dry_run=dry_run, as_json=as_json)
 
 
-def _patch_application(client: SsodClient, name: str, members: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
-    """Change these members of the application's JSON. ssod refuses this if somebody else has changed the application meanwhile."""
-    raw = client.get(api_path("applications", name), Application).raw
-    document: dict[str, object] = msgspec.json.decode(raw)
-    _put_application(client, name, _application_put_body(document, name) | members, dry_run=dry_run, as_json=as_json)
+def _patch_application(
+    client: SsodClient, name: str, change: Callable[[Application], dict[str, object]], *, dry_run: bool, as_json: bool
+) -> None:
+    """Replace the members of the application's JSON that `change` returns. What others change meanwhile is kept."""
+
+    def attempt() -> None:
+        current = client.get(api_path("applications", name), Application)
+        body = _application_put_body(msgspec.json.decode(current.raw), name) | change(current.document)
+        _put_application(client, name, body, dry_run=dry_run, as_json=as_json)
+
+    repeat_on_conflict(attempt)
 
 
 @app.command()
@@ -147,23 +160,31 @@ def delete(
     context: typer.Context,
     *,
     name: ApplicationName,
-    with_data: Annotated[
-        bool, typer.Option("--with-data", help="Also delete all its configurations and mappings. Their values are lost.")
-    ] = False,
+    with_data: Annotated[bool, typer.Option("--with-data", help="Also delete all its configurations and mappings.")] = False,
     dry_run: DryRun = False,
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Delete an application. If it has configurations or mappings, this needs --with-data."""
+    """Delete an application. If it has configurations or mappings, this needs --with-data. Within the limits of the history,
+    `undelete` brings it back.
+    """
     client = get_session(context).client
     path = api_path("applications", name) + ("?with_data=true" if with_data else "")
+    command = f"`ssoctl application undelete {name}`"
+    undo = describe_undo(client, name, "its values", command) if with_data else f"{command} can undo this"
+    if with_data:
+        warn_of_units(client, name)
     if not dry_run:
-        confirm(f"delete application {name}" + (" and all the data it has" if with_data else ""), yes=yes)
+        confirm(f"delete application {name}{' and all the data it has' if with_data else ''}: {undo}", yes=yes)
     step = ChangeStep(f"application {name} was deleted", f"ssoctl application show {name}")
     response = client.send_change("DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run)
     if as_json:
         print_indented_json(response.raw)
         return
-    echo(f"application {name} {'would be' if dry_run else 'is'} deleted")
+    echo(f"application {name} {'would be' if dry_run else 'is'} deleted: {undo}")
     for line in response.document.destroys:
         echo(f"  {line}")
+
+
+app.command()(rollback)
+app.command()(undelete)

@@ -3,6 +3,7 @@ taken from the command line.
 """
 
 import os
+import shlex
 from pathlib import Path
 from typing import Annotated
 
@@ -18,8 +19,10 @@ from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import config_table, configs_table
+from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.field_values import read_file_value, read_piped_value
+from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Application, Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
@@ -39,14 +42,18 @@ def list_configs(context: typer.Context, application: ApplicationName, as_json: 
 @app.command()
 def get(
     context: typer.Context,
+    *,
     application: ApplicationName,
     name: ConfigName,
     reveal: Annotated[bool, typer.Option("--reveal", help="Also show masked values. ssod audits this as a disclosure.")] = False,
+    version: Annotated[
+        int | None, typer.Option("--version", min=1, metavar="N", help="Show this version from the history. ssod audits this.")
+    ] = None,
     as_json: AsJson = False,
 ) -> None:
     """Show one configuration. Masked values are named, but not shown."""
-    path = _config_api_path(application, name) + ("?reveal=true" if reveal else "")
-    response = get_session(context).client.get(path, Config)
+    path = _config_api_path(application, name) + ("" if version is None else f"/versions/{version}")
+    response = get_session(context).client.get(path + ("?reveal=true" if reveal else ""), Config)
     if as_json:
         print_indented_json(response.raw)
         return
@@ -119,12 +126,9 @@ def put(  # noqa: PLR0913  the parameters are the flags
     changed |= {field: read_file_value(field, path) for field, path in paths.items()}
     if ask is not None:
         changed[ask] = prompt_without_echo(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
-    if file is not None:
-        properties = _read_properties_file(file)
-    else:
-        properties, version = _fetch_current_config(client, application, name)
-        if_version = version if if_version is None else if_version
-    body: dict[str, object] = {"properties": properties | changed}
+    body: dict[str, object] = (
+        {"properties": changed, "merge": True} if file is None else {"properties": _read_properties_file(file) | changed}
+    )
     if if_version is not None:
         body["if_version"] = if_version
     path = _config_api_path(application, name)
@@ -149,17 +153,23 @@ def delete(
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Delete a configuration and its values."""
+    """Delete a configuration. Within the limits of the history, `undelete` brings it back."""
     client = get_session(context).client
     path = _config_api_path(application, name)
+    command = shlex.join(["ssoctl", "config", "undelete", application, name])
+    undo = describe_undo(client, application, "its values", f"`{command}`")
+    warn_of_units(client, application, name)
     if not dry_run:
-        confirm(f"delete configuration {application}/{name}: its values are lost", yes=yes)
+        confirm(f"delete configuration {application}/{name}: {undo}", yes=yes)
     response = client.send_change("DELETE", path, None, Deleted, _config_change_step(application, name, "deleted"), dry_run=dry_run)
     print_json_or_text(
         response,
-        f"{application}/{name}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
+        f"{application}/{name}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted: {undo}",
         as_json=as_json,
     )
+
+
+add_history_commands(app, "config")
 
 
 def _confirm_field_removals(client: SsodClient, application: str, name: str, body: dict[str, object]) -> None:
@@ -223,15 +233,6 @@ def _read_properties_file(file: Path) -> dict[str, str]:
             next_step='change single fields with --set FIELD=VALUE and --ask FIELD, or write all of them as {"field": "text"}',
         )
     return require_string_values(document, "properties")
-
-
-def _fetch_current_config(client: SsodClient, application: str, name: str) -> tuple[dict[str, str], int]:
-    """The present values, to which --set is applied. Masked values are read only if there are any to keep."""
-    path = _config_api_path(application, name)
-    config = client.get_or_none(path, Config, "config-not-found")
-    if config and config.masked:
-        config = client.get_or_none(path + "?reveal=true", Config, "config-not-found")
-    return (config.properties, config.version) if config else ({}, 0)
 
 
 def _print_config_changes(application: str, name: str, result: ConfigWritten, *, dry_run: bool) -> None:

@@ -2,12 +2,13 @@
 command line, and are never shown.
 """
 
+import shlex
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import SsodClient, api_path
+from ssod.cli.common.client import SsodClient, api_path, repeat_on_conflict
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.json_input import read_json_object, require_string_values
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_option
@@ -17,6 +18,8 @@ from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import mapping_table, mappings_table
+from ssod.cli.data.deletion import describe_undo
+from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.mapping_load import load
 from ssod.schemas.applications import Application
 from ssod.schemas.base import Deleted
@@ -98,16 +101,21 @@ def put(  # noqa: PLR0913  the parameters are the flags
     body: dict[str, object] = {name: value for name, value in options.items() if value is not None}
     if principal == OWN_MAPPING_KEYWORD and (position is not None or if_version is not None):
         raise UsageError("--position and --if-version cannot be used for your own mapping")
-    if principal != OWN_MAPPING_KEYWORD:
-        body = _fetch_current_mapping(client, application, principal) | body
     if credentials is not None:
         body["credentials"] = require_string_values(read_json_object(credentials, "the credentials"), "credentials")
     elif ask:
         body["credentials"] = _prompt_credentials(client, application)
-    exists = principal == OWN_MAPPING_KEYWORD or body.get("if_version") != 0
-    if credentials is not None and exists and not dry_run and not yes and is_output_on_terminal():
-        _confirm_credential_removals(client, application, principal, body)
-    _put_mapping(context, application, principal, body, dry_run=dry_run, as_json=as_json)
+
+    def attempt() -> None:
+        complete = body if principal == OWN_MAPPING_KEYWORD else _fetch_current_mapping(client, application, principal) | body
+        if credentials is not None and complete.get("if_version") != 0 and not dry_run and not yes and is_output_on_terminal():
+            _confirm_credential_removals(client, application, principal, complete)
+        _put_mapping(context, application, principal, complete, dry_run=dry_run, as_json=as_json)
+
+    if if_version is None:
+        repeat_on_conflict(attempt)
+    else:
+        attempt()
 
 
 @app.command()
@@ -115,7 +123,9 @@ def enable(
     context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Enable a disabled mapping. Users enable what they have disabled, and administrators what administrators have disabled."""
-    _set_mapping_enabled(context, application, principal, enabled=True, dry_run=dry_run, as_json=as_json)
+    repeat_on_conflict(
+        lambda: _set_mapping_enabled(context, application, principal, enabled=True, dry_run=dry_run, as_json=as_json)
+    )
 
 
 @app.command()
@@ -123,7 +133,9 @@ def disable(
     context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Disable a mapping on every server. Nobody is given its credentials, but they are kept."""
-    _set_mapping_enabled(context, application, principal, enabled=False, dry_run=dry_run, as_json=as_json)
+    repeat_on_conflict(
+        lambda: _set_mapping_enabled(context, application, principal, enabled=False, dry_run=dry_run, as_json=as_json)
+    )
 
 
 @app.command()
@@ -136,21 +148,25 @@ def delete(
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Delete a mapping and its credentials."""
+    """Delete a mapping. Within the limits of the history, an administrator can bring it back with `undelete`."""
     client = get_session(context).client
     path = _mapping_api_path(application, principal)
+    is_own = principal == OWN_MAPPING_KEYWORD
+    command = shlex.join(["ssoctl", "mapping", "undelete", application, principal])
+    undo = describe_undo(client, application, "its credentials", "an administrator" if is_own else f"`{command}`")
     if not dry_run:
-        confirm(f"delete mapping {application}/{principal}: its credentials are lost", yes=yes)
+        confirm(f"delete mapping {application}/{principal}: {undo}", yes=yes)
     response = client.send_change(
         "DELETE", path, None, Deleted, _mapping_change_step(application, principal, "deleted"), dry_run=dry_run
     )
     print_json_or_text(
         response,
-        f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
+        f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted: {undo}",
         as_json=as_json,
     )
 
 
+add_history_commands(app, "mapping")
 app.command("load")(load)
 
 

@@ -15,7 +15,7 @@ import typer
 
 from ssod.audit.files import LOG_READ_ERRORS, find_audit_log_files, read_log_file_lines, sort_log_files_by_sequence
 from ssod.cli.common.client import SsodClient, api_path
-from ssod.cli.common.durations import parse_duration
+from ssod.cli.common.durations import parse_time
 from ssod.cli.common.errors import CliError, NotAllowed, UsageError
 from ssod.cli.common.options import path_argument, path_option
 from ssod.cli.common.output import echo, escape_for_terminal, print_json, warn
@@ -119,7 +119,7 @@ def show(  # noqa: PLR0913  the parameters are the flags
 
     Each server has its own log. `ssoctl changes` shows the changes in the whole environment.
     """
-    earliest = _parse_since_option(since, datetime.now(UTC)).timestamp() * 1e9 if since else 0
+    earliest = parse_time(since, datetime.now(UTC)).timestamp() * 1e9 if since else 0
     ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
     for location, raw in _read_audit_lines(ordered):
         entry = parse_audit_line(raw.removesuffix(b"\n"))
@@ -240,14 +240,3 @@ def _audit_anchors_from_database(client: SsodClient, name: str) -> dict[str, Aud
             return {f"the SSO database ({name})": AuditLogHead(server.audit_sequence, server.audit_head)}
     warn(f"the SSO database does not know where the log of {name} ends")
     return {}
-
-
-def _parse_since_option(text: str, now: datetime) -> datetime:
-    try:
-        ago = parse_duration(text)
-        if ago is not None:
-            return now - ago
-        timestamp = datetime.fromisoformat(text)
-    except (ValueError, OverflowError):  # OverflowError: a time before the year 1
-        raise UsageError(f"{text!r} is not a valid time", next_step="write 2026-11-23, 2026-11-23T10:00, or 12h") from None
-    return timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)
