@@ -11,6 +11,7 @@ from concurrently import run_concurrently
 from keys import counting_random, secret
 from sqlalchemy import text
 
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord
 from ssod.db.database import Database
@@ -118,7 +119,7 @@ def test_only_the_current_master_can_rotate_the_key(
         partial(rotation.set_next_secret, server, epoch, key(3)),
         partial(rotation.switch_to_next_secret, server, epoch, OLD, NEW, NOW),
         partial(rotation.store_re_encrypted, server, epoch, OLD, []),
-        partial(rotation.prune_retired_secrets, server, epoch, [OLD]),
+        partial(rotation.prune_retired_secrets, server, epoch, prunes(OLD), [OLD]),
     ):
         with pytest.raises(StaleEpoch):
             step()
@@ -144,18 +145,19 @@ PLACES = [
 
 
 @pytest.fixture
-def filled(database: Database, environment: EnvironmentRepository) -> ApplicationRepository:
+def filled(database: Database, environment: EnvironmentRepository) -> ConfigRepository:
     """There is a value at each of PLACES, encrypted with OLD."""
     applications, fields = ApplicationRepository(database), (Field("x"), Field("y"))
+    configs = ConfigRepository(database)
     for name, kind in (("store", ApplicationType.CONFIG_STORE), ("people", ApplicationType.INDIVIDUAL)):
         applications.put(Application(name, "", "", True, (), (), fields, 0, kind), None)
     for name in ("a", "b", "c"):
-        applications.put_config(ConfigRecord("store", name, 0, NOW, {"x": b"old", "y": b"old"}), OLD, 0)
+        configs.put_config(ConfigRecord("store", name, 0, NOW, {"x": b"old", "y": b"old"}), OLD, WriteOptions(0))
     changes = [
         MappingChange(Mapping(f"user:{name}", name, 0, False, False, 0, None, {"x": OLD}), {"x": b"old"}) for name in ("a", "b")
     ]
     MappingRepository(database).put("people", changes, OLD, NOW)
-    return applications
+    return configs
 
 
 def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) -> list[StoredCiphertext]:
@@ -166,14 +168,14 @@ def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) ->
     return values
 
 
-def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationRepository, filled: ApplicationRepository) -> None:
+def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationRepository, filled: ConfigRepository) -> None:
     """Values of configurations and of mappings count. Without any key, the result is 0."""
     assert [rotation.count_values_under_keys(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
 
 
 @pytest.mark.parametrize("limit", [1, 3, 6, 7, 8, 100])
 def test_all_values_are_re_encrypted_with_any_batch_size(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, limit: int
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, limit: int
 ) -> None:
     """Each value comes once and in order, and is not returned again afterwards."""
     rotate(environment, rotation)
@@ -188,19 +190,19 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
 
 
 def test_re_encryption_keeps_values_that_were_changed_meanwhile(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """All other values are replaced."""
     rotate(environment, rotation)
     values = rotation.read_values_to_re_encrypt(NEW, None, 100)
-    filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, 1)
+    filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, WriteOptions(1))
     assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == 6
     assert filled.get_config("store", "b").envelopes == {"x": b"newer"}
     assert rotation.count_values_by_key_id() == {NEW: 7}
 
 
 def test_values_are_re_encrypted_only_with_the_current_key(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """A caller that works for an earlier rotation gets an error."""
     rotate(environment, rotation)
@@ -214,16 +216,16 @@ def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
 
 
 def test_key_is_not_deleted_while_a_value_uses_it(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """An unused secret is deleted with its backups. The current one stays, even if it is named."""
     rotate(environment, rotation)
     renew(rotation, None, 7)
     with pytest.raises(VersionConflict):
-        rotation.prune_retired_secrets("m1", 1, prunes(OLD))
+        rotation.prune_retired_secrets("m1", 1, prunes(OLD), [OLD])
     assert len(environment.read().keys) == 2
     renew(rotation, None, 7)
-    rotation.prune_retired_secrets("m1", 1, prunes(OLD, NEW))
+    rotation.prune_retired_secrets("m1", 1, prunes(OLD, NEW), [OLD, NEW])
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
     assert environment.read_snapshot().stored.tags == prunes(OLD)
@@ -231,7 +233,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
 def test_re_encryption_skips_locked_values(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, database: Database
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, database: Database
 ) -> None:
     """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
     rotate(environment, rotation)

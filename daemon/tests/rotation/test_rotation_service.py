@@ -10,8 +10,11 @@ from datetime import timedelta
 
 import pytest
 from simulation import ADMIN, APP, NOBODY, START_TIME, Host, World
+from sqlalchemy import delete
 
+from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.core.crypto.envelope import read_envelope_key_id
+from ssod.db import schema as t
 from ssod.db.records import BackupRecord
 from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleMasterSecret
 from ssod.rotation.service import SecretKeptFromPrune
@@ -40,7 +43,7 @@ async def rotate(master: Host, *others: Host) -> bytes:
 
 
 async def write_config(host: Host, name: str, value: str, version: int = 0) -> None:
-    await host.configs.put(ADMIN, "app", name, {"x": value}, version, dry_run=False)
+    await host.config_writer.put(ADMIN, "app", name, {"x": value}, WriteOptions(version), dry_run=False)
 
 
 async def read_config(host: Host, name: str) -> str:
@@ -49,6 +52,8 @@ async def read_config(host: Host, name: str) -> str:
 
 async def create_application(master: Host, *others: Host) -> None:
     master.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
+    with master.database.transaction() as connection:
+        connection.execute(delete(t.old_version))  # these tests count only values, not the replaced definition
     for host in (master, *others):
         await host.authorizer.reload()
 
@@ -179,7 +184,7 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
         next_key = await rotate(m1)
         assert s1.node.key_id != next_key.hex()
         await write_config(s1, "in", "value")
-        assert read_envelope_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == next_key
+        assert read_envelope_key_id(ConfigRepository(m1.database).get_config("app", "in").envelopes["x"]) == next_key
         assert await read_config(m1, "in") == "value"
 
     run(scenario)

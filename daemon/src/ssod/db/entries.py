@@ -3,7 +3,7 @@
 import itertools
 from collections.abc import Collection, Mapping
 from functools import cache
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from sqlalchemy import Column, Connection, Select, Table, bindparam, delete, select
 
@@ -18,6 +18,8 @@ from ssod.errors import Rejected
 ENTRY_TABLES: dict[EntryKind, SignedTable] = {"config": CONFIGS, "mapping": MAPPINGS}
 # A transaction that handles many entries ends when their values have more than this size (bytes).
 MAX_BATCH_BYTES = 4 << 20
+
+_Name = TypeVar("_Name")
 
 
 class StoredEntry(NamedTuple):
@@ -99,7 +101,7 @@ def delete_entry_rows(connection: Connection, kind: EntryKind, application: str,
         signer_of(connection).delete(ENTRY_TABLES[kind], entry.row)
 
 
-def take_batch(sizes: Mapping[str, int]) -> list[str]:
+def take_batch(sizes: Mapping[_Name, int]) -> list[_Name]:
     """The first names, until their sizes add up to more than MAX_BATCH_BYTES."""
     sizes_before = itertools.accumulate(sizes.values(), initial=0)
     return [name for name, before in zip(sizes, sizes_before, strict=False) if before <= MAX_BATCH_BYTES]

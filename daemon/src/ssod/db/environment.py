@@ -50,7 +50,7 @@ from ssod.db.revocations import sign_revocations
 from ssod.db.signing.rows import sign_rows_as_they_are
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import SERVERS, SSO_SWITCH
-from ssod.errors import MasterSecretExists, NotMaster, StaleEpoch
+from ssod.errors import MasterSecretExists, NotMaster, StaleEpoch, VersionConflict
 
 # Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
 # reports about themselves.
@@ -166,6 +166,14 @@ def master_transaction(database: Database, server: str, epoch: int) -> Iterator[
             raise NotMaster(f"another running ssod is the master as {server}", next_step="see `ssoctl status` there")
         yield connection, environment
         announce_changes(connection, ENVIRONMENT_CHANGE)
+
+
+def require_master_with_secret(connection: Connection, server: str, epoch: int, key_id: bytes) -> None:
+    """Neither the master nor the current secret changes until the transaction ends. Raises StaleEpoch, VersionConflict."""
+    environment = read_environment(connection, share=True)
+    require_master_of_epoch(environment, server, epoch)
+    if environment.current_key_id != key_id:
+        raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
 
 
 def require_master_of_epoch(environment: Environment, server: str, epoch: int) -> None:

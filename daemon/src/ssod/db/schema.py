@@ -240,7 +240,7 @@ history = Table(
     Index("ix_history_application_at", "application", "at"),
 )
 
-# The versions that were replaced or deleted (core/crypto/old_version.py). `envelope` is NULL if the version was unreadable.
+# The versions that were replaced or deleted (core/crypto/old_version.py). `key_id` is NULL if the version was unreadable.
 # `key_id` has no foreign key, because a server without history must be able to prune a secret.
 old_version = Table(
     "old_version",

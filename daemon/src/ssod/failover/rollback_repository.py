@@ -24,7 +24,7 @@ _CERTIFICATE_COLUMNS = t.certificate.c
 
 class RollbackRepairPlan(NamedTuple):
     """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
-    `pruned` are deleted, unless a value or a signature needs them.
+    `pruned` are deleted, unless a value, an old version or a signature needs them.
     """
 
     keys: Sequence[MasterKeyRecord]
@@ -68,6 +68,7 @@ def _restore_master_key_rows(
 
 def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
     columns: list[ColumnElement[bytes]] = [table.c.key_id for table, _ in ENCRYPTED_VALUE_TABLES.values()]
+    columns.append(t.old_version.c.key_id)
     if signer_of(connection).is_checked:
         columns += [table.signing_key_id for table in SIGNED_TABLES.values()]
     return any(connection.scalar(select(exists().where(each == key_id))) for each in columns)

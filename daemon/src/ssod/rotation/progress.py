@@ -4,6 +4,7 @@ from typing import Literal, get_args
 
 from ssod.core.ha.state import Mastership
 from ssod.node.context import ServiceBase, ServiceContext
+from ssod.rotation.batch import ReEncryptionBatchResult
 from ssod.rotation.repository import RotationRepository
 
 RotationPhase = Literal["idle", "prepared", "backed_up", "re_encrypting"]
@@ -29,7 +30,7 @@ class ReEncryptionCounter(ServiceBase):
 
     @property
     def remaining(self) -> int | None:
-        """How many values are still under retired secrets. None if this server does not know."""
+        """How many values and old versions are still under retired secrets. None if this server does not know."""
         if self._last_count is None or self._last_count[0] != self._current_key_id:
             return None
         return self._last_count[1]
@@ -54,16 +55,18 @@ class ReEncryptionCounter(ServiceBase):
         if current is None or environment is None:
             return
         retired = [key.key_id for key in environment.keys if key.key_id != current]
-        self.set_remaining(current, await self._executor(self._repository.count_values_under_keys, retired), before)
+        values = await self._executor(self._repository.count_values_under_keys, retired)
+        old_versions = await self._executor(self._repository.count_old_versions, self._node.rights.signing_key_ids() - {current})
+        self.set_remaining(current, values + sum(old_versions.values()), before)
 
     def set_remaining(self, current: bytes, remaining: int, re_encrypted_before: int) -> None:
         """Remember the number that the database has counted, unless a batch was re-encrypted in the meantime."""
         if self.re_encrypted == re_encrypted_before:
             self._last_count = (current, remaining)
 
-    def add_batch(self, re_encrypted: int, damaged: int, *, first: bool) -> None:
+    def add_batch(self, batch: ReEncryptionBatchResult, *, first: bool) -> None:
         """Call this after each batch that was re-encrypted. `first` is true for the first batch of a re-encryption."""
-        self.re_encrypted += re_encrypted
-        self.damaged = damaged if first else self.damaged + damaged
+        self.re_encrypted += batch.re_encrypted
+        self.damaged = len(batch.damaged) + (0 if first else self.damaged)
         if self._last_count is not None:
-            self._last_count = (self._last_count[0], max(0, self._last_count[1] - re_encrypted))
+            self._last_count = (self._last_count[0], max(0, self._last_count[1] - batch.re_encrypted - len(batch.unreadable)))

@@ -13,10 +13,11 @@ from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import master_transaction, read_environment, require_master_of_epoch, save_backup_record
+from ssod.db.environment import master_transaction, require_master_with_secret, save_backup_record
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import MasterKeyRecord
 from ssod.errors import VersionConflict
+from ssod.rotation.old_versions import count_old_versions
 
 ValueOwnerKind = Literal["config", "mapping"]
 
@@ -91,6 +92,10 @@ class RotationRepository(Repository):
                 for table, _ in ENCRYPTED_VALUE_TABLES.values()
             )
 
+    def count_old_versions(self, key_ids: Collection[bytes]) -> dict[bytes, int]:
+        with self._database.read_only_connection() as connection:
+            return count_old_versions(connection, key_ids)
+
     def read_values_to_re_encrypt(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredCiphertext]:
         """Up to `limit` values after the place `after` that are not encrypted with the secret `key_id`."""
         values: list[StoredCiphertext] = []
@@ -109,22 +114,28 @@ class RotationRepository(Repository):
         If somebody has written a new value in the meantime, keep that one. Raises StaleEpoch, VersionConflict.
         """
         with self._database.transaction() as connection:
-            environment = read_environment(connection, share=True)
-            require_master_of_epoch(environment, server, epoch)
-            if environment.current_key_id != key_id:
-                raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
+            require_master_with_secret(connection, server, epoch, key_id)
             return sum(
                 _store_re_encrypted_values(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind])
                 for kind in ENCRYPTED_VALUE_TABLES
             )
 
-    def prune_retired_secrets(self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes]) -> None:
+    def prune_retired_secrets(
+        self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes], usable: Collection[bytes]
+    ) -> None:
         """Delete the retired secrets that these records name, and store the records with their tags. Raises StaleEpoch, and
-        VersionConflict if a value is still encrypted with one of them.
+        VersionConflict if a value needs one of them, or an old version needs one that is `usable`.
         """
         with master_transaction(self._database, server, epoch) as (connection, environment):
             retired = {each: tag for each, tag in prunes.items() if bytes.fromhex(each.subject) != environment.current_key_id}
-            delete_master_key_rows(connection, [bytes.fromhex(each.subject) for each in retired])
+            key_ids = [bytes.fromhex(each.subject) for each in retired]
+            # No foreign key protects the old versions.
+            if count_old_versions(connection, [key_id for key_id in key_ids if key_id in usable]):
+                raise VersionConflict(
+                    "an old version was encrypted with one of these secrets meanwhile, so nothing was pruned",
+                    next_step="finish the rotation with `ssoctl secret rotate`, then prune again",
+                )
+            delete_master_key_rows(connection, key_ids)
             put_ledger_records(connection, retired)
 
 

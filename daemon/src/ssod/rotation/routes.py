@@ -1,10 +1,14 @@
 """Routes for a rotation of the master secret. Each step is a request that can be repeated."""
 
+import re
+from typing import Any, cast
+
 import msgspec
 
 from ssod.api.app import Request
 from ssod.api.requests import Empty, PruneBody, RenewBody, SwitchBody
 from ssod.api.routing import RouteGroup, route
+from ssod.core.history import EntryKind
 from ssod.errors import (
     DatabaseRolledBack,
     InvalidValue,
@@ -17,6 +21,7 @@ from ssod.errors import (
     StaleEpoch,
     VersionConflict,
 )
+from ssod.rotation.old_versions import OldVersionKey
 from ssod.rotation.repository import ValuePlace
 from ssod.rotation.service import RotationService
 from ssod.schemas import secret as schemas
@@ -25,6 +30,21 @@ from ssod.secret.routes import verified_backup_answer
 from ssod.servers.answers import notice_answer
 
 ROTATION_STEP_ERRORS = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoMasterSecret, NoKeyring, DatabaseRolledBack)
+_ENTRY_KINDS: dict[str, EntryKind] = {"old_application": "application", "old_config": "config", "old_mapping": "mapping"}
+
+
+def _parse_place(place: schemas.ValuePlace) -> ValuePlace | OldVersionKey:
+    if place.kind not in _ENTRY_KINDS:
+        return msgspec.convert(msgspec.structs.astuple(place), ValuePlace)
+    if not re.fullmatch("[0-9]{1,9}", place.field):
+        raise InvalidValue("after.field must be the number of a version", next_step="send `last` of the answer before as `after`")
+    return OldVersionKey(place.application, _ENTRY_KINDS[place.kind], place.owner, int(place.field))
+
+
+def _place_answer(place: ValuePlace | OldVersionKey) -> schemas.ValuePlace:
+    if isinstance(place, ValuePlace):
+        return schemas.ValuePlace(*place)
+    return schemas.ValuePlace(cast("Any", f"old_{place.kind}"), place.application, place.name, str(place.version))
 
 
 class RotationRoutes(RouteGroup):
@@ -45,6 +65,7 @@ class RotationRoutes(RouteGroup):
                 backup=verified_backup_answer(next_key.backup),
             ),
             values={key.hex(): count for key, count in progress.counts.items()},
+            old_versions={key.hex(): count for key, count in progress.old_versions.items()},
             left=progress.remaining,
         )
 
@@ -84,11 +105,12 @@ class RotationRoutes(RouteGroup):
         problems=(*ROTATION_STEP_ERRORS, VersionConflict, InvalidValue),
     )
     async def re_encrypt(self, request: Request, body: RenewBody) -> schemas.RenewedValues:
-        after = ValuePlace(**msgspec.structs.asdict(body.after)) if body.after else None
-        batch = await self._rotation.re_encrypt(request.call, after, body.limit)
-        last = batch.last and schemas.ValuePlace(*batch.last)
+        batch = await self._rotation.re_encrypt(request.call, _parse_place(body.after) if body.after else None, body.limit)
         return schemas.RenewedValues(
-            renewed=batch.re_encrypted, last=last, damaged=[schemas.ValuePlace(*each) for each in batch.damaged]
+            renewed=batch.re_encrypted,
+            last=_place_answer(batch.last) if batch.last else None,
+            damaged=list(map(_place_answer, batch.damaged)),
+            unreadable=list(map(_place_answer, batch.unreadable)),
         )
 
     @route(

@@ -6,8 +6,8 @@ continue with the next step.
 1. `prepare`: generates the next secret, and adds it to the keyring, which all servers then get. No value is encrypted with it yet.
 2. An administrator makes a backup that contains the next secret, and verifies it (secret/service.py).
 3. `switch_to_next_secret`: checks that every server has the next secret, and makes it the current one in the database.
-4. `re_encrypt`: finds values that are still encrypted with a retired secret, and encrypts them with the current one. Each call does
-   this for one batch, and for a batch of the signatures of rows.
+4. `re_encrypt`: finds values and old versions that are still under a retired secret, and encrypts them with the current one. Each
+   call does this for one batch, and for a batch of the signatures of rows.
 5. `prune`, much later: removes retired secrets from the keyrings if nothing needs them any more.
 """
 
@@ -25,7 +25,8 @@ from ssod.db.records import Environment, MasterKeyRecord, NextKey
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.keyring_store import with_database_current_key
-from ssod.rotation.batch import ReEncryptionBatchResult
+from ssod.rotation.batch import Batch, ReEncryptionBatchResult
+from ssod.rotation.old_versions import OldVersionKey
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
 from ssod.schemas.base import format_timestamp
@@ -38,10 +39,13 @@ SIGNATURE_BATCH_ROWS = 2000
 
 
 class RotationProgress(NamedTuple):
-    """The progress of a re-encryption. `counts` has the number of values under each secret."""
+    """The progress of a re-encryption. `counts` has the number of values under each secret, and `old_versions` that of the
+    readable old versions.
+    """
 
     environment: Environment
     counts: dict[bytes, int]
+    old_versions: dict[bytes, int]
     is_rolled_back: bool = False
 
     @property
@@ -49,7 +53,9 @@ class RotationProgress(NamedTuple):
         """After a rollback, nothing can be re-encrypted until a repair or a new rotation."""
         if self.is_rolled_back:
             return 0
-        return sum(count for key, count in self.counts.items() if key != self.environment.current_key_id)
+        return sum(
+            count for key, count in (*self.counts.items(), *self.old_versions.items()) if key != self.environment.current_key_id
+        )
 
 
 class RotationPrepareResult(NamedTuple):
@@ -81,9 +87,7 @@ class SecretPruneResult(NamedTuple):
 
 
 class ReEncryptor(Protocol):
-    async def __call__(
-        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int, *, signatures: bool = False
-    ) -> ReEncryptionBatchResult:
+    async def __call__(self, keyring: Keyring, batch: Batch) -> ReEncryptionBatchResult:
         """Re-encrypt one batch, like `BatchReEncryptor`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
 
@@ -112,12 +116,15 @@ class RotationService(ServiceBase):
         self._authorizer.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
         environment = await self._executor(self._environment.read)
-        progress = RotationProgress(
-            environment, await self._executor(self._repository.count_values_by_key_id), self._node.view.rollback.undoes_rotation
-        )
+        progress = await self._count(environment)
         if environment.current_key_id is not None:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
         return progress
+
+    async def _count(self, environment: Environment) -> RotationProgress:
+        values = await self._executor(self._repository.count_values_by_key_id)
+        old_versions = await self._executor(self._repository.count_old_versions, self._node.rights.signing_key_ids())
+        return RotationProgress(environment, values, old_versions, self._node.view.rollback.undoes_rotation)
 
     async def _sync_and_require_master(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
@@ -242,8 +249,8 @@ class RotationService(ServiceBase):
                 return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
         return None
 
-    async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> ReEncryptionBatchResult:
-        """Re-encrypt one batch of values under the current secret. Raises NotMaster, StaleEpoch, VersionConflict."""
+    async def re_encrypt(self, call: Call, after: ValuePlace | OldVersionKey | None, limit: int) -> ReEncryptionBatchResult:
+        """Re-encrypt one batch of values or old versions. Raises NotMaster, StaleEpoch, VersionConflict."""
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         keyring = self._node.keyring
@@ -253,10 +260,14 @@ class RotationService(ServiceBase):
             raise refusal
         permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await audit_barrier.wait_for_audit_lines()
-        batch = await self._re_encryption(keyring, self._node.state.server, self._node.state.epoch, after, limit)
+        value, old_version = (None, after) if isinstance(after, OldVersionKey) else (after, None)
+        state, pruned = self._node.state, self._node.pruned_key_ids
+        batch = await self._re_encryption(keyring, Batch(state.server, state.epoch, limit, value, old_version, pruned))
         for place in batch.damaged:
             permit.audit("re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
-        self._counter.add_batch(batch.re_encrypted, len(batch.damaged), first=after is None)
+        for key in batch.unreadable:
+            permit.audit("re-encrypt values", f"{key.application}/{key.name} version {key.version}", outcome="ciphertext-rejected")
+        self._counter.add_batch(batch, first=after is None)
         if after is None:
             self._last_signature, self._has_signatures_left = None, True
         if batch.last is None:
@@ -269,7 +280,7 @@ class RotationService(ServiceBase):
     async def _re_encrypt_signature_batch(self, keyring: Keyring, after: ValuePlace | None, limit: int) -> ValuePlace | None:
         # A signature under a pruned secret does not count, and must not become valid.
         state, keyring = self._node.state, keyring.without_secrets(self._node.ledger.pruned_key_ids)
-        return (await self._re_encryption(keyring, state.server, state.epoch, after, limit, signatures=True)).last
+        return (await self._re_encryption(keyring, Batch(state.server, state.epoch, limit, after, signatures=True))).last_value
 
     async def _re_encrypt_signatures(self, keyring: Keyring, after: ValuePlace | None) -> None:
         while (after := await self._re_encrypt_signature_batch(keyring, after, SIGNATURE_BATCH_ROWS)) is not None:
@@ -277,16 +288,16 @@ class RotationService(ServiceBase):
 
     async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> SecretPruneResult:
         """Remove retired secrets from the keyrings. Keeps the last `count` ones, those retired less than `days` days ago, and those
-        that a value or a server may still use. Raises NotMaster, StaleEpoch.
+        that a value, an old version or a server may still use. Raises NotMaster, StaleEpoch.
         """
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._sync_and_require_master()
             if self._node.view.rollback.undoes_rotation:
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR_DATABASE)
-            counts, now = await self._executor(self._repository.count_values_by_key_id), self._node.clock.now().utc
+            progress, now = await self._count(environment), self._node.clock.now().utc
             retired_at = _secret_retirement_times(environment, keyring, self._node.ledger)
-            pruned, kept = _select_prunable_secrets(retired_at, counts, now - timedelta(days=days), count)
+            pruned, kept = _select_prunable_secrets(retired_at, progress, now - timedelta(days=days), count)
             outdated = await self._describe_outdated_server(current) if pruned else None
             if outdated is not None:
                 # The server that is behind may still encrypt with one of these secrets, or have a cached value under it. So keep
@@ -303,7 +314,8 @@ class RotationService(ServiceBase):
                     keyring,
                     self._random,
                 )
-                await self._executor(self._repository.prune_retired_secrets, self._node.state.server, self._node.state.epoch, tags)
+                state, usable = self._node.state, self._node.rights.signing_key_ids()
+                await self._executor(self._repository.prune_retired_secrets, state.server, state.epoch, tags, usable)
                 await self._node_sync.sync_and_wait()
             return SecretPruneResult(pruned, kept)
 
@@ -319,14 +331,15 @@ def _secret_retirement_times(environment: Environment, keyring: Keyring, ledger:
 
 
 def _select_prunable_secrets(
-    retired_at: dict[bytes, datetime], counts: dict[bytes, int], before: datetime, count: int
+    retired_at: dict[bytes, datetime], progress: RotationProgress, before: datetime, count: int
 ) -> tuple[list[bytes], list[SecretKeptFromPrune]]:
     """Sort the retired secrets: those that may be removed, and those that stay, each with the reason."""
     newest = sorted(retired_at, key=lambda key: retired_at[key], reverse=True)
     pruned, kept = [], []
     for number, key in enumerate(newest):
-        if counts.get(key):
-            kept.append(SecretKeptFromPrune(key, f"{counts[key]} values are sealed under it: re-encrypt them first"))
+        counts = {"values": progress.counts.get(key), "old versions": progress.old_versions.get(key)}
+        if in_use := " and ".join(f"{amount} {what}" for what, amount in counts.items() if amount):
+            kept.append(SecretKeptFromPrune(key, f"{in_use} are sealed under it: re-encrypt them first"))
         elif number < count:
             kept.append(SecretKeptFromPrune(key, f"it is one of the {count} that were retired last"))
         elif retired_at[key] > before:

@@ -15,8 +15,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
-from ssod.rotation.batch import BatchReEncryptor
-from ssod.rotation.repository import ValuePlace
+from ssod.rotation.batch import Batch, BatchReEncryptor, ReEncryptionBatchResult
 from ssod.system.memory import protect_memory
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
@@ -29,14 +28,10 @@ class DatabaseAddress(msgspec.Struct, frozen=True):
 
 
 class ReEncryptionRequest(msgspec.Struct, frozen=True):
-    """A request to re-encrypt one batch. `keyring` is a keyring document. `server` is the master of `epoch`."""
+    """A request to re-encrypt one batch. `keyring` is a keyring document."""
 
     keyring: bytes
-    server: str
-    epoch: int
-    after: ValuePlace | None
-    limit: int
-    signatures: bool = False
+    batch: Batch
 
 
 class ReEncryptionErrorDetails(msgspec.Struct, frozen=True):
@@ -47,9 +42,7 @@ class ReEncryptionErrorDetails(msgspec.Struct, frozen=True):
 class ReEncryptionResponse(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of a batch, or the error. `stale` has the arguments for the exception StaleEpoch."""
 
-    re_encrypted: int = 0
-    last: ValuePlace | None = None
-    damaged: list[ValuePlace] = []
+    result: ReEncryptionBatchResult = ReEncryptionBatchResult()
     stale: tuple[int, int, str | None] | None = None
     conflict: ReEncryptionErrorDetails | None = None
     unavailable: ReEncryptionErrorDetails | None = None
@@ -58,9 +51,7 @@ class ReEncryptionResponse(msgspec.Struct, frozen=True, omit_defaults=True):
 def _handle_re_encryption_request(database: Database, keyring: Keyring, request: ReEncryptionRequest) -> ReEncryptionResponse:
     re_encrypt = BatchReEncryptor(database, os.urandom)
     try:
-        return ReEncryptionResponse(
-            *re_encrypt(keyring, request.server, request.epoch, request.after, request.limit, signatures=request.signatures)
-        )
+        return ReEncryptionResponse(re_encrypt(keyring, request.batch))
     except StaleEpoch as error:
         return ReEncryptionResponse(stale=(error.ours, error.database, error.master))
     except VersionConflict as error:

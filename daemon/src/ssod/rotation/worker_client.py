@@ -7,8 +7,7 @@ import msgspec
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable, StaleEpoch, VersionConflict
-from ssod.rotation.batch import ReEncryptionBatchResult
-from ssod.rotation.repository import ValuePlace
+from ssod.rotation.batch import Batch, ReEncryptionBatchResult
 from ssod.rotation.worker import DatabaseAddress, ReEncryptionRequest, ReEncryptionResponse
 
 # If there is no new batch within this time, end the process, because it has key bytes in memory (seconds).
@@ -30,11 +29,9 @@ class ReEncryptionWorkerClient:
         self._lock = asyncio.Lock()
         self._idle_timer: asyncio.TimerHandle | None = None
 
-    async def __call__(
-        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int, *, signatures: bool = False
-    ) -> ReEncryptionBatchResult:
+    async def __call__(self, keyring: Keyring, batch: Batch) -> ReEncryptionBatchResult:
         """Re-encrypt one batch. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
-        request = ReEncryptionRequest(keyring.to_document(), server, epoch, after, limit, signatures)
+        request = ReEncryptionRequest(keyring.to_document(), batch)
         async with self._lock:
             if self._idle_timer is not None:
                 self._idle_timer.cancel()
@@ -57,7 +54,7 @@ class ReEncryptionWorkerClient:
             raise VersionConflict(response.conflict.detail, next_step=response.conflict.next_step)
         if response.unavailable is not None:
             raise DatabaseUnavailable(response.unavailable.detail, next_step=response.unavailable.next_step)
-        return ReEncryptionBatchResult(response.re_encrypted, response.last, response.damaged)
+        return response.result
 
     async def _request_batch(self, request: ReEncryptionRequest) -> ReEncryptionResponse:
         if self._process is None or self._process.returncode is not None:

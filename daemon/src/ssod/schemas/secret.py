@@ -91,10 +91,12 @@ class NextKey(ApiAnswer, frozen=True, kw_only=True):
 
 
 # The progress of a rotation. `values` has the number of values that are encrypted with each master secret, by key id.
+# `old_versions` has the same for the readable old versions in the history. `left` counts both.
 class Rotation(ApiAnswer, frozen=True, kw_only=True):
     current_key_id: KeyId | None = None
     next: NextKey | None = None
     values: dict[KeyId, int]
+    old_versions: dict[KeyId, int] = {}
     left: int
 
 
@@ -111,18 +113,20 @@ class Switched(ApiAnswer, frozen=True, kw_only=True):
 
 
 class ValuePlace(msgspec.Struct, forbid_unknown_fields=True):
-    """`owner` is the name of a configuration, or the principal of a mapping."""
+    """`owner` is the name of a configuration, or the principal of a mapping. For an old version, `field` is its number."""
 
-    kind: Annotated[Literal["config", "mapping"], EXTENSIBLE_ENUM_MARKER]
+    kind: Annotated[Literal["config", "mapping", "old_application", "old_config", "old_mapping"], EXTENSIBLE_ENUM_MARKER]
     application: Name
     owner: Principal
     field: Name
 
 
+# `damaged` values cannot be decrypted, and were not changed. `unreadable` are the damaged old versions, which were marked as such.
 class RenewedValues(ApiAnswer, frozen=True, kw_only=True):
     renewed: int
     last: ValuePlace | None = None
     damaged: list[ValuePlace]
+    unreadable: list[ValuePlace] = []
 
 
 class KeptKeyId(ApiAnswer, frozen=True, kw_only=True):

@@ -130,6 +130,7 @@ def rotation_table(rotation: Rotation) -> Table:
             ("current key id", rotation.current_key_id or "none: not generated yet"),
             ("next key id", f"{next_key.key_id}, {backed_up}" if next_key else "none: no rotation is being prepared"),
             *((f"values under {key}", f"{count:,}") for key, count in rotation.values.items()),
+            *((f"old versions under {key}", f"{count:,}") for key, count in rotation.old_versions.items()),
             ("to re-encrypt", f"{rotation.left:,} values" if rotation.left else "nothing"),
         ]
     )

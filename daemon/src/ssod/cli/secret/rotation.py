@@ -107,6 +107,8 @@ def _re_encrypt_all(session: CliSession, rate: int) -> None:
             for batch in _re_encrypt_batches(session):
                 count += batch.renewed
                 damaged += batch.damaged
+                for old in batch.unreadable:
+                    warn(f"version {old.field} of {old.application}/{old.owner} is damaged, and was marked as unreadable")
                 # After an interruption, report one line for all batches together.
                 session.steps.done[:] = [*earlier_steps, ChangeStep(f"{count} values were re-encrypted", SHOW_ROTATION_COMMAND)]
                 advance(count, count)
