@@ -19,6 +19,7 @@ description:
   - Brings back an earlier state of a configuration, a mapping or a whole application, or destroys old versions.
   - The task is about one entry if you give O(config) or O(principal), and otherwise about the whole application.
   - A rollback makes new versions, so you can undo it with another rollback. The module shows the names of fields, but no values.
+  - A mapping that its own user has disabled or deleted stays disabled until this user enables it.
   - If a part of an application cannot come back, the module brings back the rest. Then the task fails and lists these parts in
     RV(ignore:conditions), in check mode too.
   - C(docs/guide/history.md) explains what the history keeps, and who may use it.
