@@ -304,6 +304,7 @@ class ConfigNotFound(NotFound):
 
 class VersionNotFound(NotFound):
     problem, title = "version-not-found", "the history does not have this version"
+    default_next_step = "list the versions with `ssoctl config history` or `ssoctl mapping history`"
 
 
 class RoleNotFound(NotFound):

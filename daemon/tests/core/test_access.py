@@ -28,6 +28,8 @@ TABLE = {
     "read configuration": "SAau-",
     "reveal configuration": "SAau-",
     "change configuration": "SAa--",
+    "read history": "SAa-r",
+    "read old versions": "SAa--",
     "read application": "SAaur",
     "change application": "SA---",
     "change application users": "SAa--",

@@ -23,27 +23,22 @@ def ask(app: App, method: str, below: str, body: Any = None) -> tuple[int, Any]:
 
 
 def own_store(scene: Scene) -> App:
-    """The administrator is mallory. The configuration `in` has the old versions 1 and 2."""
-    app = App(scene, administrators=[MALLORY])
-    for password in ("second", "third"):
-        app.put_config("in", password=password)
+    """The administrator is mallory. The definition has the old version 1. Two configurations have the old versions 1 and 2."""
+    app = App(scene)
+    app.put(administrators=[MALLORY])
+    for name in (app.name, "out"):
+        for password in (PASSWORD, "second", "third"):
+            app.put_config(name, password=password)
     return app
 
 
 @pytest.mark.parametrize("differs", ["application", "kind", "name", "version"])
 def test_old_version_opens_only_in_its_own_place(scene: Scene, differs: str) -> None:
-    app = own_store(scene)
-    place = {"application": app.name, "kind": "config", "name": "in", "version": 1}
-    other = {"application": own_store(scene).name, "kind": "mapping", "name": "out", "version": 2}
-    if differs == "kind":
-        place["name"] = "user:in"
-        app.put(type="individual", data_loss="accept")
-        app.put_mapping("user:in")
-        app.put(type="config_store", data_loss="accept")
-    for name in (place["name"], "out"):
-        for password in (PASSWORD, "new"):
-            app.put_config(name, password=password)
-    path = f"config/{place['name']}"
+    app, another = own_store(scene), own_store(scene)
+    # A configuration with the name of its application differs from the definition only in its kind.
+    name = app.name if differs == "kind" else "out"
+    place, path = {"application": app.name, "kind": "config", "name": name, "version": 1}, f"config/{name}"
+    other = {"application": another.name, "kind": "application", "name": app.name, "version": 2}
     assert ask(app, "GET", f"{path}/versions/1?reveal=true")[1]["properties"] == {"password": PASSWORD}
     envelope = only(scene.rows("old_version", **place | {differs: other[differs]}))["envelope"]
     with scene.editing() as sql:

@@ -47,7 +47,7 @@ _DRY_RUN = (DRY_RUN_PARAMETER,)
 _LAST_TIME = 2**63 - 1
 _SINCE = QueryParameter("since", Annotated[datetime, msgspec.Meta(tz=True)], "Only changes from this time on.")
 _APPLICATION = QueryParameter("application", Name, "Only the changes of this application.")
-_AFTER = QueryParameter("after", Annotated[int, msgspec.Meta(ge=0, le=_LAST_TIME)], "The `next` of the page before.")
+_AFTER = QueryParameter("after", Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")], "The `next` of the page before.")
 _LIMIT = QueryParameter("limit", Annotated[int, msgspec.Meta(ge=1, le=MAX_BATCH_ENTRIES)], "How many at most.")
 
 
@@ -69,7 +69,7 @@ class HistoryRoutes(RouteGroup):
             _parse(request.query.get(each.name), each.name, each.kind) for each in (_SINCE, _APPLICATION, _AFTER, _LIMIT)
         )
         limit = limit or MAX_BATCH_ENTRIES
-        until = _LAST_TIME if after is None else after
+        until = _LAST_TIME if after is None else int(after)
         records = await self._history.changes(request.call, application, to_microseconds(since) if since else 0, until, limit + 1)
         page, following = split_page(records, limit)
         return schemas.RecordedChanges(
