@@ -7,7 +7,9 @@ import os
 import re
 import ssl
 import threading
+import uuid
 from collections.abc import Callable, Iterator
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -18,14 +20,19 @@ from servers import FIELDS, Fleet, Server, client_context
 from ssod.client import (
     ApplicationNotFound,
     AsyncClient,
+    BadRequest,
+    Change,
     CiphertextRejected,
     Client,
     Config,
     ConfigNotFound,
     NotAllowed,
     Problem,
+    RollbackRefused,
     TicketRejected,
     Unreachable,
+    VersionConflict,
+    VersionNotFound,
 )
 
 DOCUMENTATION = Path(__file__).parents[3] / "docs" / "guide" / "python-client.md"
@@ -76,6 +83,12 @@ class BlockingAdapter:
         iterator = self._client.watch(*arguments, **options)
         while True:
             yield self._loop.run_until_complete(anext(iterator))
+
+    def changes(self, *arguments: Any, **options: Any) -> list[Change]:
+        async def collect() -> list[Change]:
+            return [each async for each in self._client.changes(*arguments, **options)]
+
+        return self._loop.run_until_complete(collect())
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         method = getattr(self._client, name)
@@ -149,6 +162,47 @@ def test_client_raises_a_specific_exception_for_each_error(client: Any) -> None:
     with pytest.raises(Problem) as unnamed:
         client.encrypt("billing", "", b"")
     assert (unnamed.value.problem, unnamed.value.status) == ("malformed-request", 400)
+
+
+def test_client_reads_brings_back_and_destroys_old_versions(client: Any, m1: Server) -> None:
+    name = uuid.uuid4().hex
+    put(m1, "db1", CANARY, name)
+    put(m1, "db1", "mistyped", name)
+    assert client.get_config("billing", name, version=1).properties["password"] == CANARY
+    assert client.rollback("billing", name, dry_run=True).version == 2
+    with pytest.raises(VersionConflict):
+        client.rollback("billing", name, if_version=1)
+    restored = client.rollback("billing", name)
+    assert (restored.restored, restored.version, restored.fields) == (1, 3, ("password",))
+    m1.ok("DELETE", f"/v1/applications/billing/config/{name}")
+    assert client.undelete("billing", name).version == 3
+    assert client.destroy("billing", name, [1]).same_values == (3,)
+    with pytest.raises(VersionNotFound):
+        client.rollback("billing", name, to=1)
+    with pytest.raises(RollbackRefused):
+        client.destroy("billing", name, [3])
+    versions = client.history("billing", name)
+    assert [(each.version, each.state) for each in versions] == [(3, "current"), (2, "kept"), (1, "destroyed")]
+    assert (versions[1].written.server, versions[1].destroyed) == ("m1", None)
+
+
+def test_client_follows_the_pages_of_a_rollback_and_of_changes(client: Any, m1: Server) -> None:
+    name = uuid.uuid4().hex
+    path, principals = f"/v1/applications/{name}", [f"user:u{n:04}" for n in range(1001)]
+    m1.ok("PUT", path, {"type": "individual", "fields": FIELDS})
+    for part in (principals[:1000], principals[1000:]):
+        m1.ok("POST", f"{path}/mappings/load", {"mappings": [{"principal": each, "external_id": each} for each in part]})
+    changes = list(client.changes(name))
+    assert sorted(each.name for each in changes[:-1]) == principals
+    assert list(client.changes(name, since=changes[0].time)) == changes[:1]
+    m1.ok("DELETE", f"{path}?with_data=true")
+    result = client.undelete_application(name)
+    assert result.is_complete and result.changes and [each.name for each in result.entries] == principals
+    assert client.history(name, "user:u1000", kind="mapping")[0].state == "current"
+    created = datetime.fromisoformat(changes[-1].time)
+    assert [each.action for each in client.rollback_application(name, created).entries] == ["delete"] * 1001
+    with pytest.raises(BadRequest):
+        client.rollback_application(name, created.replace(tzinfo=None))
 
 
 def test_client_over_tls_has_the_rights_of_its_certificate(make: ClientFactory, m1: Server, tmp_path: Path) -> None:
@@ -272,4 +326,7 @@ def test_the_examples_of_the_documentation_work(m1: Server) -> None:
         here["follow"]()
     assert reconnected == [("db1", CANARY)]
     assert here["host"] == "db1"
+    put(m1, "db1", "mistyped")
+    assert here["undo_last_change"]()[0].endswith(" current")
+    assert m1.ok("GET", "/v1/applications/billing/config/prod?reveal=true")["properties"]["password"] == CANARY
     assert isinstance(here["ssl"].create_default_context(), ssl.SSLContext)

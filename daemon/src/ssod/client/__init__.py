@@ -6,7 +6,7 @@
 See docs/guide/python-client.md.
 """
 
-from .answers import Config, Credentials, Ticket
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
 from .asynchronous import AsyncClient
 from .blocking import Client
 from .errors import (
@@ -32,12 +32,15 @@ from .errors import (
     Problem,
     Refused,
     Rejected,
+    RollbackRefused,
     SsoDisabled,
     TicketRejected,
     TicketsNotAllowed,
     Unavailable,
     UnknownKeyId,
     Unreachable,
+    VersionConflict,
+    VersionNotFound,
 )
 
 __all__ = [
@@ -46,12 +49,14 @@ __all__ = [
     "AsyncClient",
     "AuditUnavailable",
     "BadRequest",
+    "Change",
     "CiphertextRejected",
     "Client",
     "Config",
     "ConfigNotFound",
     "Credentials",
     "DatabaseUnavailable",
+    "Destroyed",
     "Detached",
     "HoldfastError",
     "MappingDisabled",
@@ -67,6 +72,9 @@ __all__ = [
     "Problem",
     "Refused",
     "Rejected",
+    "RestoredApplication",
+    "RestoredEntry",
+    "RollbackRefused",
     "SsoDisabled",
     "Ticket",
     "TicketRejected",
@@ -74,4 +82,7 @@ __all__ = [
     "Unavailable",
     "UnknownKeyId",
     "Unreachable",
+    "Version",
+    "VersionConflict",
+    "VersionNotFound",
 ]

@@ -42,3 +42,68 @@ class Ticket:
 
     ticket: str = field(repr=False)
     expires_at: str
+
+
+@dataclass(frozen=True)
+class Change:
+    """Who has changed what, and when (RFC 3339). `fields` are names. `restored` is the old version that came back."""
+
+    time: str
+    application: str
+    kind: str
+    name: str
+    action: str
+    version: int
+    restored: int | None
+    caller: str
+    server: str
+    fields: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Version:
+    """A version in the history. `state` is current, kept, deleted, destroyed, expired, unreadable or missing."""
+
+    version: int
+    state: str
+    written: Change | None
+    deleted: Change | None
+    destroyed: Change | None
+
+
+@dataclass(frozen=True)
+class RestoredEntry:
+    """`action` is rollback, undelete, delete, none or skip. The entry gets the content of the version `restored`, and is then at
+    `version`. `left_out` names old values whose fields the application no longer has. `problem` explains a skip.
+    """
+
+    kind: str
+    name: str
+    action: str
+    restored: int | None
+    version: int
+    fields: tuple[str, ...]
+    left_out: tuple[str, ...]
+    problem: str | None
+
+
+@dataclass(frozen=True)
+class RestoredApplication:
+    """`changes` describes what happens to the definition and to grants, and `problems` what cannot come back."""
+
+    changes: tuple[str, ...]
+    problems: tuple[str, ...]
+    entries: tuple[RestoredEntry, ...]
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether nothing was skipped."""
+        return not self.problems and all(each.action != "skip" for each in self.entries)
+
+
+@dataclass(frozen=True)
+class Destroyed:
+    """`same_values` are other versions of a configuration that have one of the destroyed masked values."""
+
+    destroyed: tuple[int, ...]
+    same_values: tuple[int, ...]

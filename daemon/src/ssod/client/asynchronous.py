@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
+from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
-from . import exchange
-from .answers import Config, Credentials, Ticket
+from . import exchange, history
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
 from .blocking import DEFAULT_SOCKET, DEFAULT_TIMEOUT, RETRY_PAUSE
 from .errors import NotUnderstood, Unavailable, Unreachable, unreachable
 from .exchange import Request, Response, Watch
+from .history import Kind
 
 T = TypeVar("T")
 
@@ -100,7 +102,7 @@ async def _read_response(reader: asyncio.StreamReader) -> Response:
 
 
 class AsyncClient:
-    """Like `Client`, with the same arguments and methods, but the methods are awaited. Use `watch` with `async for`."""
+    """Like `Client`, with the same arguments and methods, which are awaited. Use `watch` and `changes` with `async for`."""
 
     def __init__(
         self,
@@ -141,8 +143,8 @@ class AsyncClient:
             response = await self._session.send(request)
         return request.parse(response)
 
-    async def get_config(self, application: str, name: str, *, reveal: bool = True) -> Config:
-        return await self._call(exchange.get_config(application, name, reveal=reveal))
+    async def get_config(self, application: str, name: str, *, reveal: bool = True, version: int | None = None) -> Config:
+        return await self._call(exchange.get_config(application, name, reveal=reveal, version=version))
 
     async def get_credentials(self, application: str) -> Credentials:
         return await self._call(exchange.get_credentials(application))
@@ -158,6 +160,52 @@ class AsyncClient:
 
     async def redeem_ticket(self, application: str, ticket: str, *, sender: str | None = None) -> Credentials:
         return await self._call(exchange.redeem_ticket(application, ticket, sender))
+
+    async def history(self, application: str, name: str, *, kind: Kind = "config") -> list[Version]:
+        return await self._call(history.list_versions(application, kind, name))
+
+    async def rollback(
+        self,
+        application: str,
+        name: str,
+        *,
+        to: int | None = None,
+        if_version: int | None = None,
+        kind: Kind = "config",
+        dry_run: bool = False,
+    ) -> RestoredEntry:
+        return await self._call(history.rollback(application, kind, name, to, if_version, dry_run=dry_run))
+
+    async def undelete(self, application: str, name: str, *, kind: Kind = "config", dry_run: bool = False) -> RestoredEntry:
+        return await self._call(history.undelete(application, kind, name, dry_run=dry_run))
+
+    async def destroy(
+        self, application: str, name: str, versions: Iterable[int], *, kind: Kind = "config", dry_run: bool = False
+    ) -> Destroyed:
+        return await self._call(history.destroy(application, kind, name, versions, dry_run=dry_run))
+
+    async def rollback_application(self, application: str, to: datetime | str, *, dry_run: bool = False) -> RestoredApplication:
+        return await self._restore_application(application, history.format_time(to), dry_run=dry_run)
+
+    async def undelete_application(self, application: str, *, dry_run: bool = False) -> RestoredApplication:
+        return await self._restore_application(application, None, dry_run=dry_run)
+
+    async def _restore_application(self, application: str, to: str | None, *, dry_run: bool) -> RestoredApplication:
+        pages, after = [], None
+        while True:
+            page, after = await self._call(history.restore_application(application, to, after, dry_run=dry_run))
+            pages.append(page)
+            if after is None:
+                return history.join_pages(pages)
+
+    async def changes(self, application: str | None = None, *, since: datetime | str | None = None) -> AsyncIterator[Change]:
+        after = None
+        while True:
+            page, after = await self._call(history.list_changes(application, since, after))
+            for change in page:
+                yield change
+            if after is None:
+                return
 
     async def watch(self, application: str, name: str, *, reveal: bool = True, wait: float = 30.0) -> AsyncIterator[Config]:
         """Like Client.watch. To end it, close the iterator (contextlib.aclosing), or cancel its task."""

@@ -8,15 +8,17 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
-from . import exchange
-from .answers import Config, Credentials, Ticket
+from . import exchange, history
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
 from .errors import Unavailable, Unreachable, unreachable
 from .exchange import Request, Response, Watch
+from .history import Kind
 
 T = TypeVar("T")
 
@@ -143,11 +145,11 @@ class Client:
             response = self._session.send(request)
         return request.parse(response)
 
-    def get_config(self, application: str, name: str, *, reveal: bool = True) -> Config:
+    def get_config(self, application: str, name: str, *, reveal: bool = True, version: int | None = None) -> Config:
         """Return a configuration, including masked values such as passwords. The audit log records this. With `reveal=False`,
-        masked values are left out.
+        masked values are left out. Only administrators may ask for a `version`, which can raise VersionNotFound.
         """
-        return self._call(exchange.get_config(application, name, reveal=reveal))
+        return self._call(exchange.get_config(application, name, reveal=reveal, version=version))
 
     def get_credentials(self, application: str) -> Credentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
@@ -170,6 +172,58 @@ class Client:
         this user. Raises TicketRejected.
         """
         return self._call(exchange.redeem_ticket(application, ticket, sender))
+
+    def history(self, application: str, name: str, *, kind: Kind = "config") -> list[Version]:
+        """Return the versions of a configuration, newest first. With `kind="mapping"`, `name` is a principal."""
+        return self._call(history.list_versions(application, kind, name))
+
+    def rollback(
+        self,
+        application: str,
+        name: str,
+        *,
+        to: int | None = None,
+        if_version: int | None = None,
+        kind: Kind = "config",
+        dry_run: bool = False,
+    ) -> RestoredEntry:
+        """Make a new version from the version `to`, or else from the one before. Raises VersionNotFound, RollbackRefused."""
+        return self._call(history.rollback(application, kind, name, to, if_version, dry_run=dry_run))
+
+    def undelete(self, application: str, name: str, *, kind: Kind = "config", dry_run: bool = False) -> RestoredEntry:
+        """Bring back a deleted configuration or mapping. Raises VersionNotFound, RollbackRefused."""
+        return self._call(history.undelete(application, kind, name, dry_run=dry_run))
+
+    def destroy(
+        self, application: str, name: str, versions: Iterable[int], *, kind: Kind = "config", dry_run: bool = False
+    ) -> Destroyed:
+        """Remove old versions for good. Older backups still contain them. Raises VersionNotFound, RollbackRefused."""
+        return self._call(history.destroy(application, kind, name, versions, dry_run=dry_run))
+
+    def rollback_application(self, application: str, to: datetime | str, *, dry_run: bool = False) -> RestoredApplication:
+        """Undo all changes after this time, which needs a zone. After an error, call it again to do the rest."""
+        return self._restore_application(application, history.format_time(to), dry_run=dry_run)
+
+    def undelete_application(self, application: str, *, dry_run: bool = False) -> RestoredApplication:
+        """Bring back a deleted application with its data. After an error, call it again to do the rest."""
+        return self._restore_application(application, None, dry_run=dry_run)
+
+    def _restore_application(self, application: str, to: str | None, *, dry_run: bool) -> RestoredApplication:
+        pages, after = [], None
+        while True:
+            page, after = self._call(history.restore_application(application, to, after, dry_run=dry_run))
+            pages.append(page)
+            if after is None:
+                return history.join_pages(pages)
+
+    def changes(self, application: str | None = None, *, since: datetime | str | None = None) -> Iterator[Change]:
+        """Yield the changes of one application or of all, newest first."""
+        after = None
+        while True:
+            page, after = self._call(history.list_changes(application, since, after))
+            yield from page
+            if after is None:
+                return
 
     def watch(self, application: str, name: str, *, reveal: bool = True, wait: float = 30.0) -> Iterator[Config]:
         """Yield the present configuration, and then each new version, within a second of the change. This never ends by itself.

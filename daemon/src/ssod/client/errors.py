@@ -4,11 +4,11 @@ HoldfastError
 ├── Unreachable              no answer at all
 ├── NotUnderstood            an answer that is not from ssod, or that is from another version
 └── Problem                  a refusal by ssod
-    ├── Refused         409  NoCredentials
+    ├── Refused         409  NoCredentials, RollbackRefused, VersionConflict
     ├── Rejected        422  CiphertextRejected, UnknownKeyId, TicketRejected
     ├── BadRequest      400
     ├── NotAllowed      403  ApplicationDisabled, SsoDisabled, MappingDisabled, TicketsNotAllowed
-    ├── NotFound        404  something does not exist: ApplicationNotFound, ConfigNotFound, MappingNotFound
+    ├── NotFound        404  something does not exist: ApplicationNotFound, ConfigNotFound, MappingNotFound, VersionNotFound
     └── Unavailable     503  a temporary problem
         ├── Detached         decryption and reading work, but not encryption: MasterLost, MastershipUnconfirmed
         └── NoKeyring, NotBackedUp, DatabaseUnavailable, AuditUnavailable
@@ -80,6 +80,14 @@ class NoCredentials(Refused):
     name = "no-credentials"
 
 
+class RollbackRefused(Refused):
+    name = "rollback-refused"
+
+
+class VersionConflict(Refused):
+    name = "version-conflict"
+
+
 class Rejected(Problem):
     pass
 
@@ -134,6 +142,10 @@ class ConfigNotFound(NotFound):
 
 class MappingNotFound(NotFound):
     name = "mapping-not-found"
+
+
+class VersionNotFound(NotFound):
+    name = "version-not-found"
 
 
 class Unavailable(Problem):

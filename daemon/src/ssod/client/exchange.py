@@ -46,16 +46,17 @@ class Request(Generic[T]):
             raise NotUnderstood(f"an unexpected answer with HTTP status {response.status}") from None
 
 
-def _path(*segments: str) -> str:
+def api_path(*segments: str) -> str:
     return "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
 
 
-def get_config(application: str, name: str, *, reveal: bool) -> Request[Config]:
-    return Request("GET", _path("applications", application, "config", name) + ("?reveal=true" if reveal else ""), _parse_config)
+def get_config(application: str, name: str, *, reveal: bool, version: int | None = None) -> Request[Config]:
+    path = api_path("applications", application, "config", name, *([] if version is None else ["versions", str(version)]))
+    return Request("GET", path + ("?reveal=true" if reveal else ""), _parse_config)
 
 
 def get_credentials(application: str) -> Request[Credentials]:
-    return Request("GET", _path("applications", application, "credentials"), _parse_credentials)
+    return Request("GET", api_path("applications", application, "credentials"), _parse_credentials)
 
 
 def encrypt(application: str, context: str, plaintext: bytes) -> Request[str]:
@@ -69,13 +70,13 @@ def decrypt(application: str, context: str, ciphertext: str) -> Request[bytes]:
 
 
 def issue_ticket(application: str) -> Request[Ticket]:
-    path = _path("applications", application, "tickets")
+    path = api_path("applications", application, "tickets")
     return Request("POST", path, lambda document: Ticket(str(document["ticket"]), str(document["expires_at"])), {})
 
 
 def redeem_ticket(application: str, ticket: str, sender: str | None) -> Request[Credentials]:
     """Do not repeat this request. If the first answer was lost, the ticket may already be used."""
-    path = _path("applications", application, "tickets", "redeem")
+    path = api_path("applications", application, "tickets", "redeem")
     return Request("POST", path, _parse_credentials, {"ticket": ticket, "sender": sender}, repeatable=False)
 
 
