@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from fake_ssod import FakeSsod, problem
+from fake_ssod import FakeSsod, ok, problem
 from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import KEY, MAPPING
 
@@ -196,3 +196,12 @@ def test_a_ticket_is_issued_and_redeemed_through_pipes(mapping_ssod: FakeSsod, s
     file.write_text("hft1.abc")
     assert ssoctl("ticket", "redeem", "billing", "--file", file).code == 0
     assert mapping_ssod.requests[-1].body == {"ticket": "hft1.abc", "sender": None}
+
+
+@pytest.mark.parametrize(("words", "code"), [(["disable"], 0), (["put", "--position", "1"], 0), (["put", "--if-version", "3"], 1)])
+def test_only_a_version_from_the_user_makes_a_change_conflict(
+    mapping_ssod: FakeSsod, ssoctl: Ssoctl, words: list[str], code: int
+) -> None:
+    replies = [problem(409, "version-conflict"), ok(mapping_ssod.answers[f"PUT {PATH}"])]
+    mapping_ssod.answers[f"PUT {PATH}"] = lambda _request: replies.pop(0)
+    assert ssoctl("mapping", *words, "billing", "user:alice").code == code

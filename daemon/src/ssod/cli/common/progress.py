@@ -41,7 +41,8 @@ def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterat
     from rich.console import Console
     from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeRemainingColumn
 
-    columns = [BarColumn(), TaskProgressColumn(), TextColumn("{task.fields[text]}, remaining"), TimeRemainingColumn()]
-    with Progress(*columns, console=Console(stderr=True)) as bar:
+    label = TextColumn("{task.fields[text]}" + ("" if total is None else ", remaining"))
+    columns = [BarColumn(), TaskProgressColumn(), label, TimeRemainingColumn()]
+    with Progress(*columns, console=Console(stderr=True), transient=total is None) as bar:
         task = bar.add_task("", total=total, text="")
         yield lambda completed, counted: bar.update(task, completed=completed, text=text(counted))

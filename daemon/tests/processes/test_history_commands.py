@@ -1,0 +1,135 @@
+"""`ssoctl` undoes mistakes on a real ssod."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import sys
+import uuid
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import forked
+import pytest
+from api_requests import CANARY
+from servers import FIELDS, OWN_GROUP, Fleet, Server
+
+
+@dataclass(frozen=True)
+class App:
+    """An application of its own for one test. In a command, APP stands for its name."""
+
+    server: Server
+    name: str
+
+    def define(self, **members: object) -> None:
+        self.call("PUT", "", {"enabled": True, "users": [OWN_GROUP], "fields": FIELDS, **members})
+
+    def call(self, method: str, path: str, body: object = None) -> None:
+        self.server.ok(method, f"/v1/applications/{self.name}{path}", body)
+
+    def write(self, password: str, config: str = "prod") -> None:
+        self.call("PUT", f"/config/{config}", {"properties": {"host": "db1", "password": password}})
+
+    def values(self, config: str = "prod") -> object:
+        return self.server.ok("GET", f"/v1/applications/{self.name}/config/{config}?reveal=true")["properties"]
+
+    def ssoctl(self, line: str, code: int = 0) -> tuple[str, str]:
+        words = shlex.split(line.replace("APP", self.name))
+        done = forked.run([sys.executable, "-m", "ssod.cli", "--socket", self.server.socket, *words])
+        assert done.returncode == code, done.stderr
+        assert "--reveal" in words or CANARY not in done.stdout + done.stderr
+        return done.stdout.replace(self.name, "APP"), done.stderr.replace(self.name, "APP")
+
+
+RIGHT = {"host": "db1", "password": CANARY}
+
+
+@pytest.fixture(scope="module")
+def m1(shared_fleet: Callable[..., Fleet]) -> Server:
+    return shared_fleet("m1")["m1"]
+
+
+@pytest.fixture
+def app(m1: Server) -> App:
+    made = App(m1, f"a{uuid.uuid4().hex}")
+    made.define()
+    made.write(CANARY)
+    return made
+
+
+def test_one_command_brings_back_an_overwritten_password(app: App) -> None:
+    app.write("mistyped")
+    assert CANARY in app.ssoctl("config get APP prod --version 1 --reveal")[0]
+    assert "(masked)" in app.ssoctl("config get APP prod --version 1")[0]
+    assert "version 1 would be brought back as a new version" in app.ssoctl("config rollback APP prod --dry-run")[0]
+    assert app.ssoctl("config rollback APP prod") == ("APP/prod: version 1 is brought back as version 3; changed: password\n", "")
+    assert app.values() == RIGHT
+    assert json.loads(app.ssoctl("config rollback APP prod --to 2 --json")[0])["restored"] == 2
+    assert "rollback to version 1: password" in app.ssoctl("config history APP prod")[0]
+
+
+def test_set_keeps_the_other_fields(app: App) -> None:
+    app.ssoctl("config put APP prod --set host=db2")
+    assert app.values() == RIGHT | {"host": "db2"}
+
+
+@pytest.mark.parametrize("delete", ["config delete APP prod", "application delete APP --with-data"])
+def test_deletion_names_the_units_and_the_command_that_undoes_it(app: App, delete: str) -> None:
+    app.write("other", "test")
+    app.call("PUT", "/unit-credentials/job.service/" + app.name, {"config": "prod", "field": "password"})
+    app.call("PUT", "/unit-credentials/other.service/" + app.name, {"config": "test", "field": "password"})
+    for option, code in (("--dry-run", 0), ("", 2)):
+        told = app.ssoctl(f"{delete} {option}", code)[1]
+        assert "job.service loads APP/prod/password" in told
+        assert ("other.service" in told) == delete.startswith("application")
+    out, _ = app.ssoctl(f"{delete} --yes")
+    assert "for 30 days" in out
+    app.ssoctl(out.split("`")[1].removeprefix("ssoctl "))
+    assert app.values() == RIGHT
+
+
+@pytest.mark.parametrize("limits", [{"versions": 0}, {"days": 0}])
+def test_deletion_says_lost_if_the_history_keeps_nothing(app: App, limits: dict[str, int]) -> None:
+    app.define(history=limits)
+    assert "no deleted entries" in app.ssoctl("application show APP")[0]
+    assert "its values are lost" in app.ssoctl("config delete APP prod --yes")[0]
+    app.ssoctl("config undelete APP prod", 4)
+
+
+def test_destroy_needs_confirmation_and_says_where_the_value_remains(app: App) -> None:
+    for password in ("second", CANARY, "fourth"):
+        app.write(password)
+    app.ssoctl("config destroy APP prod --version 1", 2)
+    assert app.ssoctl("config destroy APP prod --version 1 --dry-run")[0] == "APP/prod: would destroy version 1\n"
+    out, told = app.ssoctl("config destroy APP prod --version 1 --version 2 --yes")
+    assert out == "APP/prod: destroyed versions 1, 2\n"
+    assert "also in version 3" in told and "older backups" in told
+    assert "was destroyed" in app.ssoctl("config get APP prod --version 1", 4)[1]
+
+
+def test_mappings_have_the_same_commands(m1: Server) -> None:
+    app = App(m1, f"a{uuid.uuid4().hex}")
+    app.define(type="group")
+    for password in (CANARY, "mistyped"):
+        app.call("PUT", "/mappings/group:a%20b", {"external_id": "A", "credentials": {"password": password}})
+    assert "as version 3" in app.ssoctl("mapping rollback APP 'group:a b'")[0]
+    out, _ = app.ssoctl("mapping delete APP 'group:a b' --yes")
+    assert "version 3 is brought back" in app.ssoctl(out.split("`")[1].removeprefix("ssoctl "))[0]
+    app.ssoctl("mapping destroy APP 'group:a b' --version 2 --yes")
+    versions = json.loads(app.ssoctl("mapping history APP 'group:a b' --json")[0])["versions"]
+    assert [each["state"] for each in versions] == ["current", "destroyed", "kept"]
+
+
+def test_application_rollback_takes_a_time_from_changes_and_fails_if_it_skips(app: App) -> None:
+    app.write("leaked", "test")
+    time = app.ssoctl("changes APP --since 1h")[0].splitlines()[1].split()[0]
+    for config in ("prod", "test", "new"):
+        app.write("mistyped", config)
+    app.call("POST", "/config/test/destroy", {"versions": [1]})
+    plan = json.loads(app.ssoctl(f"application rollback APP --to {time} --dry-run --json", 1)[0])
+    assert {each["name"]: each["action"] for each in plan["entries"]} == {"new": "delete", "prod": "rollback", "test": "skip"}
+    assert app.values() != RIGHT
+    lines = app.ssoctl(f"application rollback APP --to {time}", 1)[0].splitlines()
+    assert (lines[0], lines[-1]) == (f"roll back application APP to {time}", "2 changes, 1 skipped")
+    assert app.values() == RIGHT
