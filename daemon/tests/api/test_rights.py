@@ -201,8 +201,7 @@ def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Se
     fleet.add("m1", administrators=rename(["user:daemon", "certificate:daemon"]))
     fleet.make_ready()
     m1 = fleet["m1"]
-    # The administrators of `app` must not roll back to the time of this earlier application.
-    m1.ok("PUT", "/v1/applications/app", {})
+    # The administrators of `app` must not roll back to the time of the earlier application that `make_ready` has created.
     m1.ok("DELETE", "/v1/applications/app")
     for path, body in (
         ("/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]}),

@@ -22,6 +22,7 @@ from ssod.errors import (
     MalformedRequest,
     MappingNotFound,
     RollbackRefused,
+    SsodError,
     VersionConflict,
     VersionNotFound,
     WouldLoseData,
@@ -93,7 +94,7 @@ class HistoryRoutes(RouteGroup):
     )
     async def get_config_version(self, request: Request) -> Response:
         application, name, version = request.path
-        number = _parse(version, "the version", VersionNumber)
+        number = _parse(version, "the version", VersionNumber, InvalidValue)
         return Response(
             encode_config_answer(
                 await self._history.get_config_version(request.call, application, name, number, reveal=request.query_flag("reveal"))
@@ -234,11 +235,11 @@ def _entry(request: Request, kind: EntryKind) -> Entry:
     return Entry(request.path[0], kind, request.path[1])
 
 
-def _parse(text: str | None, name: str, kind: Any) -> Any:
+def _parse(text: str | None, name: str, kind: Any, refusal: type[SsodError] = MalformedRequest) -> Any:
     try:
         return None if text is None else msgspec.convert(text, kind, strict=False)
     except (msgspec.ValidationError, UnicodeError) as error:
-        raise MalformedRequest(f"{name} is not valid: {error}") from None
+        raise refusal(f"{name} is not valid: {error}") from None
 
 
 def _change_answer(record: ChangeRecord) -> schemas.RecordedChange:
