@@ -21,7 +21,7 @@ from .report import Report
 DIRECTORY = PROJECT / "docs" / "runbooks"
 HEADINGS = ("What you see", "What still works", "What to run", "What it prints", "How long it takes", "How to undo it")
 # The placeholders that a command may contain, besides INVENTORY.
-PLACEHOLDERS = {"HOST", "FILE"}
+PLACEHOLDERS = {"HOST", "FILE", "APP", "NAME", "VERSION", "TIME"}
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 log = logging.getLogger(__name__)
