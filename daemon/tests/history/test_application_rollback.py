@@ -6,7 +6,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 import pytest
-from history_fixtures import FIELDS, OWNER, USER, Scenario, config, define, load, now, read, roll_back, write
+from history_fixtures import FIELDS, OWNER, USER, Scenario, config, define, load, mapping, now, read, roll_back, write
 from simulation import ADMIN, Host
 from sqlalchemy import update
 
@@ -157,6 +157,78 @@ def test_application_that_was_created_again_is_replaced_only_by_a_rollback(on_se
         await roll_back(m1, "store", time)
         await write(m1, "in", {"password": "new"})
         assert (await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)).properties == {"password": "right"}
+
+    on_servers(scenario)
+
+
+def test_grants_of_a_later_application_do_not_get_the_restored_values(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        grants = UnitCredentialRepository(m1.database)
+        grants.put(GRANT, dry_run=False)
+        time = now()
+        for unit in ("second.service", "third.service"):
+            await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+            await define(m1, "store")
+            grants.put(GRANT._replace(unit=unit), dry_run=False)
+        await roll_back(m1, "store", time)
+        assert grants.list_grants("store") == [GRANT]
+
+    on_servers(scenario)
+
+
+def test_rollback_loses_nothing_within_small_limits(on_servers: OnServers) -> None:
+    """Removing the added field makes a version, but must not push out the one that is needed."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        await define(m1, "store", fields=FIELDS[:1], history={"versions": 2})
+        await write(m1, "in", {"host": "right"})
+        time = now()
+        await define(m1, "store")
+        await write(m1, "in", {"host": "wrong", "password": "p"})
+        await roll_back(m1, "store", time)
+        assert await read(m1, "in") == (4, {"host": "right"})
+        await define(m1, "store", history={"days": 0})
+        time = now()
+        await write(m1, "added", {"host": "h"})
+        assert actions(await roll_back(m1, "store", time)) == {"added": "skip"}
+
+    on_servers(scenario)
+
+
+def test_value_comes_back_with_its_field_after_a_rollback_without_it(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await write(m1, "in", {"host": "right", "password": "p"})
+        time = now()
+        await write(m1, "in", {"host": "wrong"})
+        await define(m1, "store", fields=FIELDS[:1])
+        assert (await m1.history.rollback(OWNER, config("in"), 1, None, dry_run=False)).step.left_out == ["password"]
+        await roll_back(m1, "store", time)
+        assert await read(m1, "in") == (4, {"host": "right", "password": "p"})
+
+    on_servers(scenario)
+
+
+def test_account_stays_with_a_mapping_that_a_later_page_skips(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        between = {f"user:m{n:04}": str(n) for n in range(PAGE_ENTRIES["mapping"])}
+        await load(m1, between | {"user:a": "A", "user:z": "Z"}, "right")
+        time = now()
+        await load(m1, between | {"user:a": "B", "user:z": "A"}, "wrong")
+        await m1.history.destroy(OWNER, mapping("user:z"), [1], dry_run=False)
+        await roll_back(m1, "people", time)
+        assert await accounts(m1) == between | {"user:a": "B", "user:z": "A"}
+
+    on_servers(scenario)
+
+
+def test_undelete_that_was_interrupted_before_the_grants_continues_there(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        grants, definition = UnitCredentialRepository(m1.database), await m1.applications.get(ADMIN, "store")
+        grants.put(GRANT, dry_run=False)
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await m1.applications.restore(ADMIN, None, definition, dry_run=False)
+        await roll_back(m1, "store", None)
+        assert grants.list_grants("store") == [GRANT]
 
     on_servers(scenario)
 

@@ -12,9 +12,11 @@ from simulation import ADMIN, Host
 from sqlalchemy import delete, insert, select, update
 
 from ssod.applications.plan import ApplicationSpec
-from ssod.core.history import split_page
+from ssod.core.history import UNKNOWN_AUTHOR, split_page
+from ssod.core.restore import Target
 from ssod.db import schema as t
 from ssod.errors import Forbidden, MappingDisabled, RollbackRefused, VersionConflict, VersionNotFound, WouldLoseData
+from ssod.history.restore_repository import RestoreRepository
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType
 
@@ -124,6 +126,35 @@ def test_mapping_that_its_user_has_deleted_comes_back_disabled(on_servers: OnSer
             await m1.credentials.look_up_own(USER, "people")
         await m1.mappings.put_own(USER, "people", MappingSpec("user:ann", disabled_by_user=False), dry_run=False)
         assert (await m1.credentials.look_up_own(USER, "people")).credentials == {"password": "secret"}
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("act", ["disable", "delete"])
+def test_administrator_cannot_undo_that_a_user_has_switched_off_their_mapping(on_servers: OnServers, act: str) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await load(m1, {"user:ann": "ann"}, "secret")
+        if act == "disable":
+            await m1.mappings.put_own(USER, "people", MappingSpec("user:ann", disabled_by_user=True), dry_run=False)
+            await m1.mappings.delete(OWNER, "people", "user:ann", dry_run=False)
+        else:
+            await m1.mappings.delete_own(USER, "people", dry_run=False)
+        await load(m1, {"user:ann": "ann"}, "dummy")
+        await m1.history.rollback(OWNER, mapping("user:ann"), 1, None, dry_run=False)
+        assert (await m1.mappings.get(OWNER, "people", "user:ann")).disabled_by_user
+
+    on_servers(scenario)
+
+
+def test_planned_rollback_fails_if_its_version_is_destroyed_first(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, s1: Host) -> None:
+        for password in ("leaked", "new"):
+            await write(m1, "in", {"password": password})
+        repository, application = RestoreRepository(m1.database), await m1.applications.get(ADMIN, "store")
+        plan = repository.plan(application, "config", [Target("in", 1)], None, accepts_earlier=False, dry_run=False)
+        await s1.history.destroy(OWNER, config("in"), [1], dry_run=False)
+        with pytest.raises(VersionConflict, match="destroyed meanwhile"):
+            repository.apply(application, "config", plan, m1.node.keyring_for_decryption(), m1.node.utc_now(), UNKNOWN_AUTHOR)
 
     on_servers(scenario)
 

@@ -89,7 +89,8 @@ def _delete_fields(history: HistoryWriter, kind: EntryKind, entries: dict[str, S
     changes = [
         history.replacing(kind, name, "change", each, sorted(each.envelopes.keys() & set(fields))) for name, each in entries.items()
     ]
-    versions = [{"of_name": name, "new": version} for name, version in zip(entries, history.record(kind, changes), strict=True)]
+    numbers = history.record(kind, changes, trim=False)  # a rollback of the application may need the oldest version next
+    versions = [{"of_name": name, "new": version} for name, version in zip(entries, numbers, strict=True)]
     same_entry = (table.c.application == application) & (name_column(table) == bindparam("of_name"))
     connection.execute(update(table).where(same_entry).values(version=bindparam("new")), versions)
     affected = (values.c.application == application) & name_column(values).in_(list(entries)) & values.c.field.in_(fields)

@@ -277,7 +277,9 @@ class ApplicationRepository(Repository):
             if has_data_to_delete and not before.deleting:
                 _require_expected_usage(connection, before.name, deleting, expected)
             change = EntryChange(desired.name, write_action(row.version, restored), fields=changed_properties(before, desired))
-            desired = desired._replace(version=_record_replacement(history, change._replace(restored=restored), deleting))
+            # If an earlier application with this name comes back, its values must not go to the units of the present one.
+            revoked = {ALL_DATA_MARKER} if restored and desired.created_at != before.created_at else deleting
+            desired = desired._replace(version=_record_replacement(history, change._replace(restored=restored), revoked))
             if has_data_to_delete:
                 delete_data_at_once(history, deleting, self._batch_size)
             if before.rejected in {"unsigned", "altered"} and not restored:  # the row may claim to be an earlier application

@@ -78,6 +78,8 @@ class ApplicationService(ServiceBase):
         permit, right = self._authorize_change(call, before, after)
         is_undoable = before is None or (before.history.versions > 1 and before.history.days > 0)
         usage, plan = await self._plan(before, after, accept_loss=is_undoable)
+        if before is not None and before.created_at != after.created_at:
+            plan.changes.insert(0, "it loses its grants to units, and is replaced by another application that had its name")
         if plan.changes and not dry_run:
             permit.audit(right, after.name)
             await self._store(permit, before, after, usage, old.version)

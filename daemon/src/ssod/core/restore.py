@@ -6,7 +6,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.core.crypto.old_version import VersionContent
-from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAction, changed_names
+from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAction, Version, changed_names
 from ssod.errors import VersionConflict
 
 GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
@@ -14,7 +14,8 @@ GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that tim
 
 class Target(NamedTuple):
     """The `version` that an entry must get back, or 0 if it must not exist. With `written_before`, the version is the right one
-    only if it is older than this time. `expected` is the current version on which the choice depends.
+    only if it is older than this time. `expected` is the current version on which the choice depends. `was_restored`
+    means that the last change has brought back this version, which may have expired by that.
     """
 
     name: str
@@ -23,6 +24,7 @@ class Target(NamedTuple):
     written_before: int | None = None
     is_disabled_by_user: bool = False
     expected: int | None = None
+    was_restored: bool = False
 
 
 class ChangesSince(NamedTuple):
@@ -52,6 +54,7 @@ class Destination(NamedTuple):
     created_at: int
     fields: Collection[str]
     accepts_earlier: bool
+    keeps_deleted: bool
 
 
 class Step(NamedTuple):
@@ -71,19 +74,25 @@ class Step(NamedTuple):
         return self.action not in {"none", "skip"}
 
 
-def target_at_time(changes: ChangesSince, time: int) -> Target | None:
-    """The version that the entry had at this time. None if an earlier rollback has brought it back already."""
+def target_at_time(changes: ChangesSince, time: int) -> Target:
+    """The version that the entry had at this time."""
     first, last = changes.first, changes.last
     version = first.replaced or 0
     if changes.has_change_by_own_user:
         return Target(first.name, version, "its own user has changed it since")
-    if version and last.restored == version:
-        return None
     if version:
         is_certain = changes.version_before == version and changes.action_before != "delete"
-        return Target(first.name, version, written_before=None if is_certain else time)
+        return Target(first.name, version, written_before=None if is_certain else time, was_restored=last.restored == version)
     is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
     return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
+
+
+def was_disabled_by_user_since(versions: Sequence[Version], number: int, principal: str) -> bool:
+    """Whether the user has deleted their mapping since this version, or has disabled it and not enabled it again."""
+    later = [each for each in versions if each.number >= number]
+    own = [each.written for each in later if each.number > number and each.written and each.written.caller == principal]
+    is_switched = sum("disabled_by_user" in each.fields for each in own) % 2 == 1
+    return is_switched or any(each.deleted is not None and each.deleted.caller == principal for each in later)
 
 
 def target_of_undelete(changes: ChangesSince) -> Target | None:
@@ -111,8 +120,8 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
     if target.problem is not None:
         return step._replace(action="skip", problem=target.problem)
     if target.version == 0:
-        return step._replace(action="delete") if stored.current else step
-    if target.version == stored.current and not stored.is_kept:
+        return _plan_deletion(step, destination)
+    if not stored.is_kept and (target.version == stored.current or target.was_restored):
         return step
     if old is None:
         why = WHY_VERSION_IS_GONE["unreadable"] if stored.is_kept else "was destroyed, has expired, or was not kept"
@@ -125,6 +134,12 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
     step = step._replace(content=content, fields=fields, left_out=sorted(old.values.keys() - content.values.keys()))
     is_same_version = not stored.current and target.version == stored.newest and content == old
     return step if current is not None and not fields else step._replace(action="undelete" if is_same_version else "rollback")
+
+
+def _plan_deletion(step: Step, destination: Destination) -> Step:
+    if step.current and not destination.keeps_deleted:
+        return step._replace(action="skip", problem="it was created later, and the history would not keep it: delete it yourself")
+    return step._replace(action="delete") if step.current else step
 
 
 def _content_to_write(

@@ -1,10 +1,28 @@
-"""Inserts many rows at once."""
+"""Finds and inserts many rows at once."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cache
 from typing import Any
 
-from sqlalchemy import BigInteger, Boolean, Connection, DateTime, Integer, LargeBinary, String, Table, insert
+from sqlalchemy import (
+    ARRAY,
+    BigInteger,
+    Boolean,
+    ColumnElement,
+    Connection,
+    DateTime,
+    Integer,
+    LargeBinary,
+    Select,
+    String,
+    Table,
+    Text,
+    func,
+    insert,
+    literal,
+    select,
+    true,
+)
 
 # BigInteger comes before Integer, because it is a subclass.
 _POSTGRESQL_TYPES = {
@@ -15,6 +33,17 @@ _POSTGRESQL_TYPES = {
     Boolean: "boolean",
     DateTime: "timestamptz",
 }
+
+
+def where_any_of(connection: Connection, query: Select[Any], column: ColumnElement[str], values: Collection[str]) -> Select[Any]:
+    """Like `column IN values`, but PostgreSQL searches for each value separately, with the index. While an application is new and
+    not analysed yet, PostgreSQL would otherwise compare all of its rows with all values.
+    """
+    if connection.dialect.name != "postgresql" or len(values) <= 1:
+        return query.where(column.in_(list(values)))
+    wanted = func.unnest(literal(list(values), ARRAY(Text))).table_valued("value").render_derived()
+    found = query.where(column == wanted.c.value).offset(0).lateral()
+    return select(found).select_from(wanted.join(found, true()))
 
 
 def insert_rows(connection: Connection, table: Table, rows: Sequence[Mapping[str, Any]]) -> None:

@@ -9,6 +9,7 @@ from sqlalchemy import Column, Connection, Select, Table, bindparam, delete, sel
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import EntryKind
+from ssod.db.bulk import where_any_of
 from ssod.db.clock import as_utc, to_microseconds
 from ssod.db.records import Application
 from ssod.db.signing.signer import signer_of
@@ -46,9 +47,7 @@ def name_column(table: Table) -> Column[str]:
 def _entries_query(kind: EntryKind, *, lock: bool) -> Select[Any]:
     table, values = ENTRY_TABLES[kind].table, value_table(kind)
     query = (
-        select(table, values.c.field, values.c.envelope)
-        .outerjoin(values)
-        .where(table.c.application == bindparam("application"), name_column(table).in_(bindparam("names", expanding=True)))
+        select(table, values.c.field, values.c.envelope).outerjoin(values).where(table.c.application == bindparam("application"))
     )
     return query.with_for_update(of=table) if lock else query
 
@@ -56,10 +55,11 @@ def _entries_query(kind: EntryKind, *, lock: bool) -> Select[Any]:
 def read_entries(
     connection: Connection, kind: EntryKind, application: str, names: Collection[str], *, lock: bool = False
 ) -> dict[str, StoredEntry]:
-    """The entries by name, not checked yet. For many names, use an `index_scan_transaction`."""
+    """The entries by name, not checked yet."""
     entries: dict[str, StoredEntry] = {}
-    key, wanted = name_column(ENTRY_TABLES[kind].table).name, set(names)
-    for row in connection.execute(_entries_query(kind, lock=lock), {"application": application, "names": list(names)}).mappings():
+    column, wanted = name_column(ENTRY_TABLES[kind].table), set(names)
+    key, query = column.name, where_any_of(connection, _entries_query(kind, lock=lock), column, wanted)
+    for row in connection.execute(query, {"application": application}).mappings():
         # Compare the names again: the database could answer with another entry, which has a valid signature.
         if row["application"] == application and row[key] in wanted:
             entry = entries.setdefault(row[key], StoredEntry(row, {}))

@@ -87,8 +87,10 @@ class HistoryWriter:
         # Each record gets its own time, so that the times give the order of all changes.
         self._times = itertools.count(read_database_microseconds(connection))
 
-    def record(self, kind: EntryKind, changes: Sequence[EntryChange]) -> list[int]:
-        """Record the changes, and keep the versions that they replace. Returns the number of each new or deleted version."""
+    def record(self, kind: EntryKind, changes: Sequence[EntryChange], *, trim: bool = True) -> list[int]:
+        """Record the changes, and keep the versions that they replace. Returns the number of each new or deleted version. Without
+        `trim`, versions beyond the limits stay until the next change, or until the master removes them.
+        """
         if not changes:
             return []
         application, limits = self.application.name, limits_for(kind, self.application.history)
@@ -101,7 +103,7 @@ class HistoryWriter:
             oldest = oldest_kept_version(limits, number, 0 if change.action == "delete" else None)
             if replaced >= oldest:
                 old_versions.append(self._old_version_row(kind, change, replaced))
-            if known.kept and oldest > 1:
+            if trim and known.kept and oldest > 1:
                 obsolete.append((application, kind, change.name, 1, oldest - 1))
             if known.kept == number:  # an undelete makes it the current version again
                 obsolete.append((application, kind, change.name, number, number))

@@ -99,21 +99,18 @@ class ApplicationRollback(ServiceBase):
         if version is None:
             return _Goal(time, None, [], False)
         old = await self._executor(self._repository.read_definitions, name, {each.replaced for each in later if each.replaced})
-        grants = [
-            UnitCredential(unit, credential, name, *source)
-            for _, each in sorted(old.items())
-            for unit, credential, *source in each.grants
-        ]
         if version not in old:
             if stored is not None and later[-1].restored == version and later[-1].version == stored.version:
-                return _Goal(time, None, grants, False)
+                return _Goal(time, None, [], False)
             raise RollbackRefused(
                 f"the definition that application {name} had at that time has expired, or is unreadable",
                 next_step="choose a later time, or roll back single configurations and mappings",
             )
         definition = old[version].application
         # Lower limits would remove the versions that are needed to undo this rollback.
-        return _Goal(time, definition._replace(history=definition.history.at_least((stored or definition).history)), grants, False)
+        limits = definition.history.at_least((stored or old[max(old)].application).history)
+        own = [each for _, each in sorted(old.items()) if each.application.created_at == definition.created_at]
+        return _Goal(time, definition._replace(history=limits), [grant for each in own for grant in each.grants], False)
 
     async def _goal_of_undelete(self, name: str, stored: Application | None, records: Sequence[ChangeRecord]) -> _Goal | None:
         """None if the application has never been deleted."""
@@ -135,7 +132,10 @@ class ApplicationRollback(ServiceBase):
                 f"application {name} was created again after its deletion",
                 next_step=f"to replace it with the deleted one, run `ssoctl application rollback {name} --to {moment}`",
             )
-        return _Goal(deletion.at - 1, None, [], True)  # an earlier undelete may have been interrupted
+        # An earlier undelete may have been interrupted. Its entries come after its grants.
+        if await self._executor(self._repository.has_changes_after, name, following.at):
+            return _Goal(deletion.at - 1, None, [], True)
+        return (await self._goal_at(name, stored, records, deletion.at - 1))._replace(is_undelete=True)
 
     async def _restore_definition(
         self, call: Call, permit: Permit, name: str, stored: Application | None, goal: _Goal, *, dry_run: bool
@@ -146,6 +146,8 @@ class ApplicationRollback(ServiceBase):
             plan = await self._applications.restore(call, stored, goal.definition, dry_run=dry_run)
             changes = [*plan.changes, *plan.destroys]
         present = {(each.unit, each.credential) for each in await self._executor(self._grants.list_grants, name)}
+        if stored is not None and stored.created_at != application.created_at:
+            present.clear()  # in a dry run, these grants are still there
         fields = {field.name for field in application.fields}
         for grant in goal.grants:
             if (grant.unit, grant.credential) in present or grant.field not in fields:

@@ -27,7 +27,7 @@ from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_en
 from ssod.db.environment import lock_environment
 from ssod.db.history import FIELD_SEPARATOR, HistoryWriter, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import Application
+from ssod.db.records import Application, UnitCredential
 from ssod.db.signing.signer import signer_of
 from ssod.errors import Rejected, VersionConflict
 
@@ -47,10 +47,10 @@ class Entry(NamedTuple):
 
 
 class OldDefinition(NamedTuple):
-    """An old version of an application, and the grants that were deleted with it: unit, credential, configuration and field."""
+    """An old version of an application, and the grants that were deleted with it."""
 
     application: Application
-    grants: list[tuple[str, str, str, str]]
+    grants: list[UnitCredential]
 
 
 def record_from_row(row: Any) -> ChangeRecord:
@@ -75,7 +75,10 @@ def read_old_version(connection: Connection, entry: Entry, version: int) -> Vers
 
 def read_old_definition(connection: Connection, name: str, version: int) -> OldDefinition | None:
     content = read_old_version(connection, Entry(name, "application", name), version)
-    return OldDefinition(parse_application(content.attributes)._replace(version=version), content.grants) if content else None
+    if content is None:
+        return None
+    grants = [UnitCredential(unit, credential, name, config, field) for unit, credential, config, field in content.grants]
+    return OldDefinition(parse_application(content.attributes)._replace(version=version), grants)
 
 
 def _read_current_version(connection: Connection, entry: Entry) -> int | None:
@@ -141,7 +144,7 @@ class HistoryRepository(Repository):
     def list_deleted_configs(self, application: str, since: int) -> list[str]:
         """The configurations that were deleted from the time `since` on, and still have an old version."""
         is_live = exists().where(t.config.c.application == application, t.config.c.name == _OLD.name)
-        is_recent = exists().where(_H.application == application, _H.kind == "config", _H.name == _OLD.name, _H.at >= since)
+        is_recent = exists().where(_H.application == application, _H.kind == "config", _H.name == _OLD.name, _H.at + 0 >= since)
         query = select(_OLD.name).filter_by(application=application, kind="config").where(~is_live, is_recent).distinct()
         return sorted(row.name for row in self._database.fetch_all(query))
 

@@ -15,8 +15,19 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.history import Author, ChangeRecord, EntryKind
 from ssod.core.mappings import requires_unique_external_ids
-from ssod.core.restore import Candidate, ChangesSince, Destination, Step, Target, account_of, plan_step, skip_taken_accounts
+from ssod.core.restore import (
+    Candidate,
+    ChangesSince,
+    Destination,
+    Step,
+    Target,
+    account_of,
+    plan_step,
+    skip_taken_accounts,
+    target_at_time,
+)
 from ssod.db import schema as t
+from ssod.db.bulk import where_any_of
 from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_entries, take_batch
@@ -25,7 +36,7 @@ from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, ConfigRecord, Mapping, MappingChange
 from ssod.errors import VersionConflict
 from ssod.history.repository import Entry, OldDefinition, open_version, read_old_definition, record_from_row
-from ssod.mappings.repository import write_mappings
+from ssod.mappings.repository import read_account_owners, write_mappings
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
 
@@ -38,10 +49,32 @@ class RestorePlan(NamedTuple):
 
 
 def _changes_after(application: str, kind: EntryKind, time: int) -> ColumnElement[bool]:
-    return (_H.application == application) & (_H.kind == kind) & (_H.at > time) & _H.replaced.is_not(None)
+    # `+ 0` makes the database use the primary key, not the index of the times.
+    return (_H.application == application) & (_H.kind == kind) & (_H.at + 0 > time) & _H.replaced.is_not(None)
 
 
-_HAS_CHANGE_BY_OWN_USER = func.max(case((_H.caller == _H.name, 1), else_=0))
+def _read_changes_since(
+    connection: Connection, application: str, kind: EntryKind, time: int, names: ColumnElement[bool], limit: int
+) -> list[ChangesSince]:
+    earlier = t.history.alias()
+
+    def last_before(column: str) -> Any:
+        same_entry = select(earlier.c[column]).filter_by(application=application, kind=kind).where(earlier.c.name == _H.name)
+        changes = same_entry.where(earlier.c.at + 0 <= time, earlier.c.replaced.is_not(None))
+        return changes.order_by(earlier.c.version.desc(), earlier.c.at.desc()).limit(1).scalar_subquery()
+
+    by_own_user = func.max(case((_H.caller == _H.name, 1), else_=0))
+    query = select(_H.name, func.min(_H.at), func.max(_H.at), last_before("action"), last_before("version"), by_own_user)
+    entries = connection.execute(
+        query.where(_changes_after(application, kind, time), names).group_by(_H.name).order_by(_H.name).limit(limit)
+    ).all()
+    rows = connection.execute(select(t.history).where(_H.at.in_({at for each in entries for at in each[1:3]})))
+    records = {(row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)}
+    return [
+        ChangesSince(records[name, first], records[name, last], action, version, bool(is_own))
+        for name, first, last, action, version, is_own in entries
+        if (name, first) in records  # it may have expired between the two statements
+    ]
 
 
 class RestoreRepository(Repository):
@@ -56,33 +89,11 @@ class RestoreRepository(Repository):
 
     def list_changed_entries(self, application: str, kind: EntryKind, time: int, after: str, limit: int) -> list[ChangesSince]:
         """Up to `limit` entries after the name `after` that were changed after this time."""
-        earlier = t.history.alias()
-
-        def last_before(column: str) -> Any:
-            same_entry = select(earlier.c[column]).filter_by(application=application, kind=kind).where(earlier.c.name == _H.name)
-            changes = same_entry.where(earlier.c.at <= time, earlier.c.replaced.is_not(None))
-            return changes.order_by(earlier.c.version.desc(), earlier.c.at.desc()).limit(1).scalar_subquery()
-
-        columns = (
-            _H.name,
-            func.min(_H.at),
-            func.max(_H.at),
-            last_before("action"),
-            last_before("version"),
-            _HAS_CHANGE_BY_OWN_USER,
-        )
-        query = select(*columns).where(_changes_after(application, kind, time), _H.name > after).group_by(_H.name).order_by(_H.name)
         with index_scan_transaction(self._database) as connection:
-            entries = connection.execute(query.limit(limit)).all()
-            rows = connection.execute(select(t.history).where(_H.at.in_({at for each in entries for at in each[1:3]})))
-            records = {
-                (row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)
-            }
-        return [
-            ChangesSince(records[name, first], records[name, last], action, version, bool(is_own))
-            for name, first, last, action, version, is_own in entries
-            if (name, first) in records  # it may have expired between the two statements
-        ]
+            return _read_changes_since(connection, application, kind, time, _H.name > after, limit)
+
+    def has_changes_after(self, application: str, time: int) -> bool:
+        return bool(self._database.fetch_all(select(_H.at).where(_H.application == application, _H.at > time).limit(1)))
 
     def list_unrecorded_changes(self, application: str, kind: EntryKind, time: int, limit: int) -> list[str]:
         """Entries that only servers without history have written after this time."""
@@ -102,29 +113,32 @@ class RestoreRepository(Repository):
         application: Application,
         kind: EntryKind,
         targets: Sequence[Target],
+        time: int | None,
         *,
         accepts_earlier: bool,
-        time: int | None = None,
+        dry_run: bool,
     ) -> RestorePlan:
         """Plan the first targets, as many as fit into one transaction. With `time`, they are a page of a rollback to that time."""
-        destination = Destination(
-            application.type, application.created_at, {each.name for each in application.fields}, accepts_earlier
+        fields, keeps_deleted = (
+            {each.name for each in application.fields},
+            min(application.history.versions, application.history.days) > 0,
         )
+        destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted)
         with index_scan_transaction(self._database) as connection:
-            candidates = _read_candidates(connection, application, kind, targets)
-            steps = [plan_step(each, candidates[each.name], destination) for each in targets if each.name in candidates]
+            steps = _plan_steps(connection, application, kind, targets, destination)
             if kind != "mapping" or not requires_unique_external_ids(application.type):
                 return RestorePlan(steps, [])
-            accounts = {account for step in steps if (account := account_of(step)) is not None}
-            query = select(_M.exclusive_id, _M.principal, _M.application).where(_M.exclusive_id.in_(accounts))
-            owners = {row.exclusive_id: row.principal for row in connection.execute(query) if row.application == application.name}
-            others = set(owners.values()) - candidates.keys()
+            owners = read_account_owners(connection, application.name, {account for step in steps if (account := account_of(step))})
+            others = set(owners.values()) - {step.name for step in steps}
             moving: set[str] = set()
             if time is not None and others:
-                changed = select(_H.name).where(_changes_after(application.name, kind, time), _H.name.in_(others)).group_by(_H.name)
-                moving = set(connection.scalars(changed.having(_HAS_CHANGE_BY_OWN_USER == 0)))
+                # In a dry run, the earlier pages have not given their accounts back either.
+                pending = _H.name.in_(others) & (_H.name > ("" if dry_run else steps[-1].name))
+                changes = _read_changes_since(connection, application.name, kind, time, pending, len(others))
+                theirs = _plan_steps(connection, application, kind, [target_at_time(each, time) for each in changes], destination)
+                moving = {step.name for step in theirs if step.is_change}
         steps = skip_taken_accounts(steps, {account: owner for account, owner in owners.items() if owner not in moving})
-        return RestorePlan(steps, [owner for step in steps if (owner := owners.get(account_of(step))) in moving])
+        return RestorePlan(steps, [owner for step in steps if (owner := owners.get(account_of(step) or "")) and owner in moving])
 
     def apply(
         self, planned_for: Application, kind: EntryKind, plan: RestorePlan, keyring: Keyring, now: datetime, author: Author
@@ -145,6 +159,10 @@ class RestoreRepository(Repository):
                 same = (_M.application == application.name) & _M.principal.in_(plan.released)
                 connection.execute(update(t.mapping).where(same).values(exclusive_id=None))
             writes = [step for step in plan.steps if step.action in {"rollback", "undelete"}]
+            if len(_read_sizes(connection, application.name, kind, {step.name: step.target for step in writes})) < len(writes):
+                raise VersionConflict(
+                    f"a version in application {application.name} was destroyed meanwhile", next_step="run it again"
+                )
             if kind == "config":
                 numbers = [_write_config(history, step, keyring, now) for step in writes]
             else:
@@ -156,34 +174,33 @@ class RestoreRepository(Repository):
             return versions | {step.name: number for step, number in zip(writes, numbers, strict=True)}
 
 
-def _read_candidates(
-    connection: Connection, application: Application, kind: EntryKind, targets: Sequence[Target]
-) -> dict[str, Candidate]:
+def _read_sizes(connection: Connection, application: str, kind: EntryKind, versions: dict[str, int]) -> dict[str, int]:
+    """The size of each of these old versions, by name. Leaves out those that are not stored."""
+    query = select(_OLD.name, _OLD.version, func.length(_OLD.envelope).label("size")).filter_by(application=application, kind=kind)
+    rows = connection.execute(where_any_of(connection, query, _OLD.name, versions))
+    return {name: size or 0 for name, version, size in rows if versions[name] == version}
+
+
+def _plan_steps(
+    connection: Connection, application: Application, kind: EntryKind, targets: Sequence[Target], destination: Destination
+) -> list[Step]:
     wanted = {each.name: each.version for each in targets}
-    of_application = (_OLD.application == application.name) & (_OLD.kind == kind)
-    rows = connection.execute(
-        select(_OLD.name, _OLD.version, func.length(_OLD.envelope)).where(of_application, _OLD.name.in_(wanted))
-    )
-    sizes = {name: size or 0 for name, version, size in rows if wanted[name] == version}
+    sizes = _read_sizes(connection, application.name, kind, wanted)
     names = take_batch({name: sizes.get(name, 0) for name in wanted})
     envelopes: dict[str, bytes | None] = {}
     for version in {wanted[name] for name in names if name in sizes}:
-        same_version = (_OLD.version == version) & _OLD.name.in_([name for name in names if wanted[name] == version])
-        envelopes |= dict(connection.execute(select(_OLD.name, _OLD.envelope).where(of_application, same_version)).all())
-    live, newest = (
-        read_entries(connection, kind, application.name, names),
-        read_newest_versions(connection, application.name, kind, names),
-    )
-    return {
-        name: Candidate(
-            live[name].version if name in live else 0,
-            content_of_entry(connection, kind, application, live[name]) if name in live else None,
-            max(newest[name]),
-            name in envelopes,
-            open_version(connection, Entry(application.name, kind, name), wanted[name], envelopes.get(name)),
-        )
-        for name in names
-    }
+        query = select(_OLD.name, _OLD.envelope).filter_by(application=application.name, kind=kind, version=version)
+        same_version = [name for name in names if wanted[name] == version]
+        envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
+    live = read_entries(connection, kind, application.name, names)
+    newest = read_newest_versions(connection, application.name, kind, names)
+
+    def candidate(name: str) -> Candidate:
+        current = content_of_entry(connection, kind, application, live[name]) if name in live else None
+        old = open_version(connection, Entry(application.name, kind, name), wanted[name], envelopes.get(name))
+        return Candidate(live[name].version if name in live else 0, current, max(newest[name]), name in envelopes, old)
+
+    return [plan_step(each, candidate(each.name), destination) for each in targets[: len(names)]]
 
 
 def _write_config(history: HistoryWriter, step: Step, keyring: Keyring, now: datetime) -> int:

@@ -45,7 +45,9 @@ class Restorer(ServiceBase):
         # The names of the changed fields show whether a guessed value is right.
         permit.audit("compare old versions", subject, self._node.keyring_for_decryption().current.id.hex())
         accepts_earlier = self._authorizer.has_right(permit.caller, "change application", None)
-        plan = await self._executor(self._repository.plan, application, kind, targets, accepts_earlier=accepts_earlier, time=time)
+        plan = await self._executor(
+            self._repository.plan, application, kind, targets, time, accepts_earlier=accepts_earlier, dry_run=dry_run
+        )
         changes = [step for step in plan.steps if step.is_change]
 
         async def write(keyring: Keyring) -> dict[str, int]:

@@ -1,6 +1,6 @@
 """Routes for the history: versions, rollback, undelete and destroy."""
 
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Annotated, Any
 
 import msgspec
@@ -46,6 +46,7 @@ _APPLICATION_RESTORE_ERRORS: ErrorClasses = (ApplicationNotFound, RollbackRefuse
 _DRY_RUN = (DRY_RUN_PARAMETER,)
 
 _LAST_TIME = 2**63 - 1
+_END_OF_TIME = to_microseconds(datetime.max.replace(tzinfo=UTC))
 _SINCE = QueryParameter("since", Annotated[datetime, msgspec.Meta(tz=True)], "Only changes from this time on.")
 _APPLICATION = QueryParameter("application", Name, "Only the changes of this application.")
 _AFTER = QueryParameter("after", Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")], "The `next` of the page before.")
@@ -186,7 +187,7 @@ class HistoryRoutes(RouteGroup):
         problems=_APPLICATION_RESTORE_ERRORS,
     )
     async def roll_back_application(self, request: Request, body: RollbackApplicationBody) -> schemas.RestoredApplication:
-        time, dry_run = max(0, to_microseconds(body.to)), request.query_flag("dry_run")
+        time, dry_run = min(max(0, to_microseconds(body.to)), _END_OF_TIME), request.query_flag("dry_run")
         return _page_answer(await self._applications.run_page(request.call, request.path[0], time, body.after, dry_run=dry_run))
 
     @route(

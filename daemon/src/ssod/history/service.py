@@ -12,7 +12,7 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.access import normalize_principal
 from ssod.core.history import WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
-from ssod.core.restore import Step, Target
+from ssod.core.restore import Step, Target, was_disabled_by_user_since
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, ConfigRecord
 from ssod.errors import Forbidden, MappingNotFound, RollbackRefused, VersionNotFound
@@ -114,7 +114,10 @@ class HistoryService(ServiceBase):
             application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "read history", application, audit=("read history", application_name or ""))
         since = max(since, application.created_at if application else 0)
-        return await self._executor(self._repository.list_changes, application_name, since, until, limit)
+        changes = await self._executor(self._repository.list_changes, application_name, since, until, limit)
+        if not changes and application_name is not None:
+            await self._authorizer.load_application(application_name)  # a mistyped name must not look like "no changes"
+        return changes
 
     async def get_config_version(
         self, call: Call, application_name: str, name: str, number: int, *, reveal: bool
@@ -173,10 +176,9 @@ class HistoryService(ServiceBase):
     async def _restore(self, permit: Permit, history: EntryHistory, number: int, *, dry_run: bool) -> RestoredEntry:
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
         history.require_kept(number)
-        entry, deletion = history.entry, history.versions[0].deleted
-        target = Target(
-            entry.name, number, is_disabled_by_user=deletion is not None and deletion.caller == entry.name, expected=history.current
-        )
+        entry = history.entry
+        is_disabled = entry.kind == "mapping" and was_disabled_by_user_since(history.versions, number, entry.name)
+        target = Target(entry.name, number, is_disabled_by_user=is_disabled, expected=history.current)
         (restored,) = await self._restorer.restore(permit, history.application, entry.kind, [target], None, dry_run=dry_run)
         if restored.step.problem is not None:
             raise RollbackRefused(

@@ -4,13 +4,13 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from datetime import datetime
 from typing import Any
 
-from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, literal, select, true, update
+from sqlalchemy import Connection, Select, bindparam, delete, select, update
 
 from ssod.applications.repository import lock_and_require_current_key, read_live_application
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.db import schema as t
-from ssod.db.bulk import insert_rows
+from ssod.db.bulk import insert_rows, where_any_of
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
@@ -95,31 +95,14 @@ _MAPPINGS_WITH_VALUES_QUERY = select(t.mapping, _v.field, _v.key_id, _v.envelope
 )
 
 
-def _select_mappings_by_column(
-    connection: Connection, application: str, column: Column[str], values: Collection[str]
-) -> Select[Any]:
-    """Select the mappings that have one of these values in `column`. In one application, each value occurs only once in this
-    column.
-
-    The query makes PostgreSQL search for each value separately, with the index. While a table is new and not analysed yet, a
-    simpler query would make PostgreSQL compare all mappings of the application with all values.
-    """
-    selection = select(t.mapping).where(_m.application == application)
-    if connection.dialect.name != "postgresql":
-        return selection.where(column.in_(list(values)))
-    wanted = func.unnest(literal(list(values), ARRAY(Text))).table_valued("value").render_derived()
-    found = selection.where(column == wanted.c.value).limit(1).lateral()
-    return select(found).select_from(wanted.join(found, true()))
-
-
 def _select_mappings_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
-    if connection.dialect.name != "postgresql":
-        return _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal.in_(list(principals)))
-    selection = _select_mappings_by_column(connection, application, _m.principal, principals).subquery()
-    condition = (_v.application == selection.c.application) & (_v.principal == selection.c.principal)
-    # `offset(0)` makes PostgreSQL search for each principal separately.
-    values = select(_v.field, _v.key_id, _v.envelope).where(condition).offset(0).lateral()
-    return select(selection, values).select_from(selection.outerjoin(values, true()))
+    return where_any_of(connection, _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application), _m.principal, principals)
+
+
+def read_account_owners(connection: Connection, application: str, accounts: Collection[str]) -> dict[str, str]:
+    """The principal of each of these accounts, in an application in which an account belongs to only one."""
+    query = select(_m.exclusive_id, _m.principal).where(_m.application == application)
+    return dict(connection.execute(where_any_of(connection, query, _m.exclusive_id, accounts)).all())
 
 
 def write_mappings(history: HistoryWriter, changes: Sequence[MappingChange], now: datetime) -> list[int]:
@@ -184,9 +167,9 @@ def _require_expected_versions(application: str, changes: Sequence[MappingChange
 def _reject_taken_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
     wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
     changed_principals = {change.mapping.principal for change in changes}
-    rows = connection.execute(_select_mappings_by_column(connection, application, _m.exclusive_id, wanted))
+    present = read_account_owners(connection, application, wanted)
     # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
-    owners = {row.exclusive_id: row.principal for row in rows if row.principal not in changed_principals}
+    owners = {account: owner for account, owner in present.items() if owner not in changed_principals}
     conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
     conditions += [
         f"{change.mapping.principal}: {change.mapping.external_id} is given to {wanted[change.mapping.external_id]} too"
