@@ -82,7 +82,7 @@ class DisasterCopy:
 
 
 def fill(server: Server) -> None:
-    """Create applications with configurations, with the accounts of a person and of a group, and without data."""
+    """Create applications with configurations, with the accounts of a person and of a group, and with only a history."""
     access = {"enabled": True, "administrators": ["group:old-admins"], "users": [OWN_GROUP, "group:old-users"]}
     fields = {"fields": [{"name": "password", "masked": True}]}
     server.ok("PUT", "/v1/applications/app", access | fields)
@@ -93,6 +93,8 @@ def fill(server: Server) -> None:
     for principal in ("group:old-users", "user:somebody"):
         account = {"external_id": "account", "credentials": {"password": PASSWORD}}
         server.ok("PUT", f"/v1/applications/teams/mappings/{principal}", account)
+    for contact in ("first", "second"):
+        server.ok("PUT", "/v1/applications/empty", access | {"contact": contact})
     server.ok("PUT", "/v1/roles/sso_auditor", {"members": ["group:old-users"]})
 
 
@@ -121,7 +123,9 @@ def test_proof_of_dump_and_backup_contains_counts_but_no_values(disaster: Disast
     assert (proof["values"], proof["opened"], proof["canaries"], proof["servers"]) == (CONFIGS + 2, CONFIGS + 2, 1, 1)
     assert proof["key_ids"] == proof["backup_key_ids"] == [proof["current_key_id"]]
     assert {"group:old-admins", "group:old-users", OWN_GROUP} == set(proof["principals"])
+    assert proof["old_versions"] == {"stored": 3, "opened": 3, "unreadable": 0, "damaged": 0}
     told = disaster.prove("--sample", "2")
+    assert "3 of 3 old versions" in told.stdout
     assert f"4 of {CONFIGS + 2} values" in told.stdout
 
 
@@ -287,6 +291,20 @@ def test_backup_from_before_a_rotation_does_not_open_a_newer_dump(disaster: Disa
         assert "lacks a key that the database needs" in done.stderr
         assert "which is not in the backup" in done.stderr
     disaster.backup.write_bytes(new_backup)
+
+
+def test_dump_has_readable_old_versions_after_a_rotation_and_a_prune(disaster: DisasterCopy) -> None:
+    """Each batch has one value or old version, so every position goes through the API and the process that re-encrypts."""
+    master, path, after, kinds = disaster.master, "/v1/secret/rotation/renew", None, set()
+    rotate(master)
+    while (after := master.ok("POST", path, {"after": after, "limit": 1})["last"]) is not None:
+        kinds.add(after["kind"])
+    assert kinds == {"config", "mapping", "old_application"}
+    wrong = {"kind": "old_config", "application": "app", "owner": "c0", "field": "first"}
+    assert "number of a version" in master.refused("POST", path, {"after": wrong})["detail"]
+    assert master.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})["kept"] == []
+    disaster.save()
+    assert disaster.proof()["old_versions"] == {"stored": 3, "opened": 3, "unreadable": 0, "damaged": 0}
 
 
 def rotate(server: Server) -> None:

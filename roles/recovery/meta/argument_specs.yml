@@ -45,7 +45,7 @@ argument_specs:
           - By default C(environment) in O(sso_backup_dir).
         type: path
       sso_drill_sample:
-        description: How many configuration values, and how many mapping values, to decrypt for each application and master secret.
+        description: How many configuration values, mapping values and old versions to decrypt for each application and master secret.
         type: int
         default: 100
   pair:

@@ -3,7 +3,7 @@
 from datetime import datetime
 from typing import Any
 
-from sqlalchemy import Engine, Row, Table, delete, insert, select
+from sqlalchemy import Connection, Engine, Row, Table, delete, func, insert, select
 
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
@@ -12,6 +12,7 @@ from ssod.db.schema_version import read_stored_schema_version
 from ssod.errors import DatabaseSchemaRefused, RestoreRefused
 
 COPY_BATCH_ROWS = 100
+COPY_BATCH_BYTES = 32 << 20
 
 # First copy the tables to which others refer. `environment` is last, because a trigger changes it when servers are inserted. Leave
 # out `tolerance`, because the migrations fill it.
@@ -32,8 +33,14 @@ def copy_database(source: Engine, target: Engine) -> None:
         upgrade_in_transaction(new)
         new.execute(delete(t.environment))  # the first migration has created this row
         for table in TABLES_IN_COPY_ORDER:
-            for rows in old.execute(select(table), execution_options={"yield_per": COPY_BATCH_ROWS}).partitions():
+            for rows in old.execute(select(table), execution_options={"yield_per": _rows_per_batch(old, table)}).partitions():
                 new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
+
+
+def _rows_per_batch(connection: Connection, table: Table) -> int:
+    """An old version has all values of its entry in one envelope, so it can be very large."""
+    largest = connection.scalar(select(func.max(func.length(table.c.envelope)))) if table is t.old_version else None
+    return max(1, min(COPY_BATCH_ROWS, COPY_BATCH_BYTES // (largest or 1)))
 
 
 def _migrate_source_database(source: Engine) -> None:

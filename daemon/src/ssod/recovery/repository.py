@@ -19,7 +19,10 @@ from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
 from ssod.errors import RestoreRefused
+from ssod.recovery.old_versions import check_old_versions
+from ssod.recovery.renamed_history import rename_in_history
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
+from ssod.schemas.recovery import OldVersionReport
 
 # The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
 # often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
@@ -76,6 +79,10 @@ class RecoveryRepository(Repository):
         with self._database.read_only_connection() as connection:
             return [StoredCiphertext(ValuePlace(group.kind, *row[:3]), row[3]) for row in connection.execute(statement)]
 
+    def check_old_versions(self, keyring: Keyring, sample: int) -> OldVersionReport:
+        with self._database.read_only_connection() as connection:
+            return check_old_versions(connection, keyring, sample)
+
     def list_principals(self) -> list[str]:
         """All principals that have a role, and all groups that have a mapping. Leaves out users that only have a mapping, because
         there may be many.
@@ -107,6 +114,7 @@ class RecoveryRepository(Repository):
                 revoke_certificates(connection, server, now)
             connection.execute(delete(t.server))
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
+            rename_in_history(connection, keyring, renamed)
             _rename_role_members(connection, renamed)
             _rename_application_principals(connection, renamed)
             return RestoredDatabaseTakeover(

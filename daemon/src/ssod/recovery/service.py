@@ -30,7 +30,7 @@ def verify_dump_against_backup(
     repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int
 ) -> VerificationReport:
     """Decrypt every canary (a known text for each master secret). Also decrypt up to `sample` values of each application for each
-    master secret.
+    master secret, and as many old versions.
 
     Raises BackupDamaged if a value cannot be decrypted. Raises NoMasterSecret, BackupOfAnotherEnvironment or BackupTooOld if the
     database and the backup do not belong together.
@@ -70,6 +70,7 @@ def verify_dump_against_backup(
         [ApplicationDecryptionReport(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
         servers,
         repository.list_principals(),
+        repository.check_old_versions(matching, sample),
     )
 
 

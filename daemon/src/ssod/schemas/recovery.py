@@ -11,6 +11,17 @@ class ApplicationDecryptionReport(msgspec.Struct, frozen=True):
     opened: int
 
 
+class OldVersionReport(msgspec.Struct, frozen=True):
+    """Of the `stored` old versions, `unreadable` ones have a pruned secret or were marked as damaged. Of a sample of the others,
+    `opened` were decrypted, and `damaged` could not be.
+    """
+
+    stored: int
+    opened: int
+    unreadable: int
+    damaged: int
+
+
 class VerificationReport(msgspec.Struct, frozen=True):
     """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
     higher.
@@ -28,6 +39,7 @@ class VerificationReport(msgspec.Struct, frozen=True):
     applications: list[ApplicationDecryptionReport]
     servers: int
     principals: list[str]
+    old_versions: OldVersionReport
 
 
 class TakeOverReport(msgspec.Struct, frozen=True):

@@ -57,6 +57,8 @@ def prove(  # noqa: PLR0913  the parameters are the flags
         return
     echo(f"{backup} opens the database of environment {proof.environment_id}: current key id {proof.current_key_id}")
     echo(f"  it decrypts {proof.opened} of {proof.values} values; schema {proof.schema_revision}")
+    old = proof.old_versions
+    echo(f"  it decrypts {old.opened} of {old.stored} old versions; {old.unreadable} unreadable, {old.damaged} damaged")
     rows = [(each.name, str(each.values), str(each.opened)) for each in proof.applications]
     print_table(build_table(["application", "values", "opened"], rows))
 
