@@ -131,7 +131,7 @@ rotation:
   type: dict
   contains:
     left:
-      description: How many values are still under a retired secret. Not known before the secret is rotated.
+      description: How many values and old versions are still under a retired secret. Not known before the secret is rotated.
       type: int
     renewed:
       description: How many values this task has re-encrypted.

@@ -88,10 +88,10 @@ rotation:
   type: dict
   contains:
     left:
-      description: How many values are still under a retired secret.
+      description: How many values and old versions are still under a retired secret.
       type: int
     counts:
-      description: How many values are under each key id.
+      description: How many current values are under each key id.
       type: dict
 """
 

@@ -26,6 +26,7 @@ class FakeRotation:
             "current_key_id": self.current_key_id(),
             "next": next_key and {"key_id": next_key["key_id"], "created_at": next_key["created_at"], "backup": None},
             "values": {},
+            "old_versions": {},
             "left": self.state["under_retired"],
         }
 
@@ -50,7 +51,7 @@ class FakeRotation:
         renewed = min(body["limit"], self.state["under_retired"])
         self.state["under_retired"] -= renewed
         place = {"kind": "config", "application": "a", "owner": "b", "field": "c"}
-        return {"renewed": renewed, "last": place if renewed == body["limit"] else None, "damaged": []}
+        return {"renewed": renewed, "last": place if renewed == body["limit"] else None, "damaged": [], "unreadable": []}
 
 
 ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
