@@ -154,6 +154,11 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("DELETE", "/v1/secret/metadata/app/other", None),
     ("DELETE", "/v1/kv/app/data/other", None),
     ("DELETE", "/v1/kv/app/metadata/other", None),
+    *(
+        ("POST", path, {"versions": [1, "2"]})
+        for action in ("delete", "undelete", "destroy")
+        for path in (f"/v1/secret/{action}/app/other", f"/v1/kv/app/{action}/other")
+    ),
     ("GET", "/v1/kv/app/metadata?list=true", None),
     ("GET", "/v1/kv/app/metadata/in", None),
     ("GET", "/v1/kv/app/data/in?version=1", None),
@@ -222,7 +227,7 @@ def send_and_check(connection: HTTPConnection, method: str, path: str, body: byt
     assert response.status in {200, 204, 304} or 400 <= response.status <= 503, content
     if response.status >= 400 and method != "HEAD" and not path.startswith(("/v1/health", "/v1/sys/health")):
         document = json.loads(content)
-        if response.status == 404 and document.keys() == {"errors"}:
+        if response.status == 404 and (document.keys() == {"errors"} or "data" in document):
             return  # a client of the OpenBao API expects no more
         name = document["type"].removeprefix("urn:holdfast:problem:")
         assert name in PROBLEMS, document

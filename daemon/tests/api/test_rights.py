@@ -79,6 +79,11 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("change configuration", "DELETE", "/v1/secret/data/app/absent", None),
     ("change configuration", "DELETE", "/v1/secret/metadata/app/absent", None),
     ("change configuration", "DELETE", "/v1/kv/app/data/absent", None),
+    *(
+        ("change configuration", "POST", path, {"versions": [1]})
+        for action in ("delete", "undelete", "destroy")
+        for path in (f"/v1/secret/{action}/app/absent", f"/v1/kv/app/{action}/absent")
+    ),
     ("change configuration", "DELETE", "/v1/kv/app/metadata/absent", None),
     ("change configuration", "PUT", "/v1/applications/app/config/in?dry_run=true", {"properties": {"host": "x"}}),
     ("change configuration", "DELETE", "/v1/applications/app/config/in?dry_run=true", None),

@@ -162,6 +162,8 @@ def with_described_status(case: Case) -> Case:
 
 def normalize(case: Case) -> Case:
     case.body = floats_to_integers(case.body)
+    if "scan" in case.query:
+        case.query.pop("list", None)  # they exclude each other, and no schema can express that
     return case
 
 

@@ -170,7 +170,6 @@ def test_missing_secret_returns_404_without_a_message(client: Client, path: str)
     [
         (SECRET_PATH, {"X-Vault-Namespace": "team1/"}),
         (SECRET_PATH, {"X-Vault-Wrap-TTL": "60"}),
-        (SECRET_PATH + "?version=1", {}),
         (SECRET_PATH + "?help=1", {}),
         (SECRET_PATH + "?list=true", {}),
         (SECRET_PATH + "?scan=1", {}),
@@ -187,12 +186,6 @@ def test_unsupported_request_is_refused_with_a_message(client: Client, path: str
     assert (status, answer["type"]) == (400, "urn:holdfast:problem:not-supported")
     assert answer["errors"][0].startswith(answer["detail"])
     assert "s3cret" not in json.dumps(answer)
-
-
-def test_undelete_reports_that_old_versions_are_gone(local: Client) -> None:
-    """The advice to use version 2 of the KV engine is not enough here, because this client already uses version 2."""
-    status, answer = local.request("PUT", "/v1/secret/undelete/sftp/in", {"versions": [1]})
-    assert (status, "only the newest version of a secret" in answer["errors"][0]) == (400, True)
 
 
 def test_each_api_decrypts_the_ciphertexts_of_the_other(client: Client) -> None:
@@ -333,9 +326,10 @@ def test_local_port_serves_only_the_openbao_api(local: Client) -> None:
     assert local.request("GET", "/v1/sys/health", headers={})[0] == 200
 
 
-@pytest.mark.parametrize("path", ["/v1/secret/data/sftp/new", "/v1/kv/sftp/data/new"])
+@pytest.mark.parametrize("path", ["/v1/secret/data/sftp/new", "/v1/kv/sftp/data/other"])
 def test_write_with_an_outdated_version_is_refused(writer: Client, path: str) -> None:
     """`cas` is the version that the client wants to replace. 0 means that the secret must not exist yet."""
+    path += f"-{writer.listener}"  # version numbers never start again
     first, second = {"host": "one"}, {"password": "two"}
     assert writer.request("PUT", path, {"data": first, "options": {"cas": 0}})[1]["data"]["version"] == 1
     assert writer.request("POST", path, {"data": second, "options": {"cas": 0}})[0] == 400
@@ -355,11 +349,11 @@ def test_write_with_an_outdated_version_is_refused(writer: Client, path: str) ->
 
 def test_an_expected_version_may_be_text(writer: Client) -> None:
     """Terraform sends the values in its map `options` as text."""
-    path = "/v1/secret/data/sftp/text"
+    path = f"/v1/secret/data/sftp/text-{writer.listener}"
     for cas, status in (("0", 200), ("0", 400), ("1", 200), ("x", 400), ("-1", 400)):
         assert writer.request("POST", path, {"data": {"host": f"after {cas}"}, "options": {"cas": cas}})[0] == status
     assert writer.request("GET", path + "?version=")[1]["data"]["metadata"]["version"] == 2
-    assert writer.request("DELETE", path)[0] == 204
+    assert writer.request("DELETE", path.replace("data", "metadata"))[0] == 204
 
 
 @pytest.mark.parametrize(

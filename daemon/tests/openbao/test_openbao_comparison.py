@@ -64,18 +64,18 @@ def without_random_parts(text: str) -> str:
 
 
 def comparable(answer: dict[str, Any]) -> Any:
-    """What a program can use of an answer. Of an error's text, these are only the words that programs search for. This
-    also removes what belongs to DIFFERENCES and is in many answers.
-    """
-    data = json.loads(without_random_parts(json.dumps(answer.get("data"))))
-    for result in (data or {}).get("batch_results", ()):
-        if result.pop("error", None):
-            result.update(error=True, plaintext=None)
-    if data == {"keys": []}:
-        data = {}
-    if "versions" in (data or {}):
-        data = {name: data[name] for name in ("current_version", "versions", "cas_required", "custom_metadata")}
+    """What a program can use of an answer. Of an error's text, these are only the words that programs search for."""
+    data = json.loads(without_random_parts(json.dumps(answer.get("data"))), object_hook=without_frequent_differences)
     return {"data": data, "warnings": answer.get("warnings"), "cas_mismatch": CAS_MISMATCH in answer.get("errors", ())}
+
+
+def without_frequent_differences(part: dict[str, Any]) -> dict[str, Any]:
+    """Three of the DIFFERENCES are in too many answers for the sequences to avoid them."""
+    if "error" in part:
+        return part | {"error": True, "plaintext": None}
+    if part.get("destroyed"):
+        return part | {"deletion_time": None}
+    return {} if part == {"keys": []} else part
 
 
 @pytest.fixture(scope="module")
@@ -148,7 +148,6 @@ def list_in_pages(ask: Session) -> None:
     for query in ("list=1", "list=True", "list=x", "scan=true", "list=true&scan=true"):
         ask("GET", f"secret/metadata/APP?{query}")
     ask("LIST", "secret/metadata/APP/a")
-    ask("SCAN", "secret/metadata/APP/a")
 
 
 def list_folders(ask: Session) -> None:
@@ -194,27 +193,102 @@ def partial_failures(ask: Session) -> None:
                 ask("POST", f"transit/APP/{action}/key", {"batch_input": items, "partial_failure_response_code": code})
 
 
+def read_all_versions(ask: Session) -> None:
+    for version in range(ask("GET", "secret/metadata/APP/a")["current_version"] + 2):
+        ask("GET", f"secret/data/APP/a?version={version}")
+    ask("LIST", "secret/metadata/APP")
+
+
+def delete_and_undelete(ask: Session) -> None:
+    for host in ("one", "two", "three"):
+        ask.put("a", host)
+    for action, versions in (
+        ("delete", [1]),
+        ("delete", ["2", 3, 99]),
+        ("undelete", 3),
+        ("undelete", "1"),
+        ("undelete", [0, -1, 2]),
+    ):
+        ask("POST", f"secret/{action}/APP/a", {"versions": versions})
+        read_all_versions(ask)
+    for _ in range(2):
+        ask("DELETE", "secret/data/APP/a")
+    read_all_versions(ask)
+    for options in ({}, {"cas": 2}, {"cas": 3}):
+        ask("PATCH", "secret/data/APP/a", {"data": {"host": "patched"}, "options": options})
+    for cas in (0, 2, 3, 4, 4):
+        ask.put("a", "three", cas=cas)
+    read_all_versions(ask)
+    for action in ("delete", "undelete", "destroy"):
+        for name, body in (("a", {}), ("a", {"versions": []}), ("a", {"versions": ["x"]}), ("absent", {"versions": [1]})):
+            ask("POST", f"secret/{action}/APP/{name}", body)
+
+
+def destroy(ask: Session) -> None:
+    for host in ("one", "two", "three"):
+        ask.put("a", host)
+    for action, versions in (("destroy", [1, 99]), ("undelete", [1]), ("destroy", [3]), ("undelete", [3]), ("delete", [3])):
+        ask("POST", f"secret/{action}/APP/a", {"versions": versions})
+        read_all_versions(ask)
+    for cas in (0, 2, 3):
+        ask.put("a", "four", cas=cas)
+    for _ in range(2):
+        ask("DELETE", "secret/metadata/APP/a")
+    for path in ("data/APP/a", "data/APP/a?version=2", "metadata/APP/a", "metadata/APP?list=true"):
+        ask("GET", f"secret/{path}")
+
+
+def only_ten_versions(ask: Session) -> None:
+    for number in range(12):
+        ask.put("a", f"value {number}")
+        ask("GET", "secret/metadata/APP/a")
+    read_all_versions(ask)
+
+
 def random_requests(ask: Session, seed: int) -> None:
+    """It avoids two DIFFERENCES: each write has a new value, and a secret always keeps a version that is not destroyed."""
     chance = random.Random(seed)  # noqa: S311  a run that can be repeated
-    versions = dict.fromkeys("abc", 0)
-    for step in range(120):
-        name = chance.choice("abc")
-        options = chance.choice([{}, {}, {"cas": versions[name]}, {"cas": chance.randint(0, versions[name] + 1)}])
-        data = {chance.choice(["host", "password"]): f"value {step}"}
-        match chance.choice(["POST", "POST", "PATCH", "read", "list"]):
+    newest = dict.fromkeys("ab", 0)
+    for step in range(150):
+        name = chance.choice("ab")
+        number, other = newest[name], chance.randint(0, newest[name] + 1)
+        match chance.choice(
+            ["POST", "POST", "PATCH", "DELETE", "delete", "undelete", "destroy", "read", "read", "metadata", "list"]
+        ):
             case "POST" | "PATCH" as method:
+                options = chance.choice([{}, {}, {"cas": number}, {"cas": other}])
+                data = {chance.choice(["host", "password"]): f"value {step}"}
                 written = ask(method, f"secret/data/APP/{name}", {"data": data, "options": options})
-                versions[name] = written["version"] if written else versions[name]
+                newest[name] = written["version"] if written else number
+            case "DELETE":
+                ask("DELETE", f"secret/data/APP/{name}")
+            case "delete" | "undelete" | "destroy" as action:
+                versions = chance.choice([[number], [other], [other, number]])
+                versions = [0 if action == "destroy" and each % 4 == 1 else each for each in versions]
+                ask("POST", f"secret/{action}/APP/{name}", {"versions": versions})
             case "read":
-                ask("GET", f"secret/data/APP/{name}")
+                ask("GET", f"secret/data/APP/{name}?version={chance.choice([0, other])}")
+            case "metadata":
+                ask("GET", f"secret/metadata/APP/{name}")
             case "list":
                 ask("LIST", f"secret/metadata/APP?after={chance.choice(['', name])}&limit={chance.randint(0, 2)}")
 
 
-SEQUENCES: dict[str, Sequence] = {
-    each.__name__: each
-    for each in (write_and_read, check_and_set, list_in_pages, list_folders, unknown_parameters, rewrap, partial_failures)
-} | {f"seed {seed}": partial(random_requests, seed=seed) for seed in range(8)}
+HANDWRITTEN = (
+    write_and_read,
+    check_and_set,
+    delete_and_undelete,
+    destroy,
+    only_ten_versions,
+    list_in_pages,
+    list_folders,
+    unknown_parameters,
+    rewrap,
+    partial_failures,
+)
+SEQUENCES: dict[str, Sequence] = {each.__name__: each for each in HANDWRITTEN} | {
+    f"seed {seed}": partial(random_requests, seed=seed) for seed in range(8)
+}
 
 
 @pytest.mark.parametrize("name", SEQUENCES)
@@ -238,6 +312,23 @@ def status_of(method: str, path: str, body: Any = None) -> Sequence:
     return lambda ask: (ask(method, path, body), ask.status)[1]
 
 
+def version_after_deleting_the_metadata(ask: Session) -> int:
+    ask("DELETE", "secret/metadata/APP/a")
+    return ask.put("a", "again", cas=0)["version"]
+
+
+def status_after_destroying_every_version(ask: Session) -> int:
+    ask("POST", "secret/destroy/APP/a", {"versions": [1]})
+    ask("GET", "secret/metadata/APP/a")
+    return ask.status
+
+
+def is_destroyed_version_deleted(ask: Session) -> bool:
+    ask.put("a", "second")
+    ask("POST", "secret/destroy/APP/a", {"versions": [2]})
+    return bool(ask("GET", "secret/data/APP/a")["metadata"]["deletion_time"])
+
+
 # The key is the sentence in the guide.
 DIFFERENCES = {
     "A configuration has only the fields that the application declares.": Difference(
@@ -252,8 +343,23 @@ DIFFERENCES = {
     "A write without `cas` makes no new version if it changes no value.": Difference(
         "A playbook that runs every hour must not push the old versions out.", lambda ask: ask.put("a", "h")["version"], 2, 1
     ),
+    "Version numbers never start again.": Difference(
+        "A stale `cas` must not replace somebody else's value.", version_after_deleting_the_metadata, 1, 2
+    ),
+    "The limits of the history belong to the application.": Difference(
+        "Its administrators decide what is kept.", status_of("POST", "secret/metadata/APP/a", {"max_versions": 5}), 204, 400
+    ),
+    "Destroying the current version also deletes it.": Difference(
+        "The configuration leaves the live tables, and the history records that.", is_destroyed_version_deleted, False, True
+    ),
+    "A secret is absent when all its versions are destroyed or expired.": Difference(
+        "There is no metadata besides the versions.", status_after_destroying_every_version, 200, 404
+    ),
     "A scan has pages, like a list.": Difference(
         "A loop over the pages must end.", lambda ask: ask("SCAN", "secret/metadata/APP?after=a"), {"keys": ["a"]}, {"keys": []}
+    ),
+    "A scan below a secret gets status 404, like a list.": Difference(
+        "The API describes one answer for each path.", status_of("SCAN", "secret/metadata/APP/a"), 200, 404
     ),
     "A refused value in a batch has no `plaintext`.": Difference(
         "A program must not take it for an empty value.",
@@ -263,7 +369,7 @@ DIFFERENCES = {
         "",
         None,
     ),
-    "A request for something that `ssod` does not support gets status 400.": Difference(
+    "A request for something that `ssod` does not support is refused.": Difference(
         "The caller would rely on its effect.",
         status_of("POST", "secret/metadata/APP/a", {"metadata_cas_required": True}),
         204,

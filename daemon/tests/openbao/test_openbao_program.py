@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 from collections.abc import Iterator
@@ -60,9 +61,29 @@ def test_bao_command_reads_lists_and_writes_secrets(bao: str, environment: dict[
     run(bao, environment, "kv", "patch", "secret/app/new", "host=two")
     assert run(bao, environment, "kv", "get", "-field=host", "-mount=kv/app", "new") == "two"
     assert run(bao, environment, "kv", "list", "secret/app").split()[-2:] == ["in", "new"]
-    run(bao, environment, "kv", "delete", "secret/app/new")
+    run(bao, environment, "kv", "metadata", "delete", "secret/app/new")
     absent = subprocess.run([bao, "kv", "get", "secret/app/new"], env=environment, capture_output=True, text=True, check=False)
     assert (absent.returncode, absent.stdout + absent.stderr) == (2, "No value found at secret/data/app/new\n")
+
+
+def test_bao_command_undoes_changes(bao: str, environment: dict[str, str]) -> None:
+    def kv(*arguments: str) -> str:
+        return run(bao, environment, "kv", *arguments, "secret/app/undo")
+
+    for host in ("right", "wrong"):
+        run(bao, environment, "kv", "put", "secret/app/undo", f"host={host}")
+    kv("rollback", "-version=1")
+    assert (kv("get", "-field=host"), kv("get", "-field=host", "-version=2")) == ("right", "wrong")
+    kv("delete")
+    assert json.loads(kv("get", "-format=json"))["data"]["data"] is None
+    kv("undelete", "-versions=3")
+    assert kv("get", "-field=host") == "right"
+    kv("destroy", "-versions=1,2")
+    versions = json.loads(kv("metadata", "get", "-format=json"))["data"]["versions"]
+    assert {number: each["destroyed"] for number, each in versions.items()} == {"1": True, "2": True, "3": False}
+    kv("metadata", "put", "-max-versions=10")
+    kv("metadata", "delete")
+    assert "undo" not in run(bao, environment, "kv", "list", "secret/app")
 
 
 def test_bao_agent_updates_its_file_when_a_secret_changes(bao: str, environment: dict[str, str], agent: Path) -> None:

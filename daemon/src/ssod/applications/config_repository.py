@@ -160,12 +160,12 @@ class ConfigRepository(Repository):
             history = HistoryWriter(connection, read_live_application(connection, desired.application), author)
             return write_config(history, desired, key_id, options)
 
-    def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR) -> int:
-        """Delete a configuration, and return its version. Raises ConfigNotFound."""
+    def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR, version: int = 0) -> int:
+        """Delete a configuration, and return its version. Raises ConfigNotFound, also if `version` is neither 0 nor that one."""
         with self._database.transaction() as connection:
             lock_environment(connection)
             found = read_entries(connection, "config", application, [name], lock=True)
-            if not found:
+            if not found or version not in (0, found[name].version):
                 raise config_not_found_error(application, name)
             history = HistoryWriter(connection, read_live_application(connection, application), author)
             return history.delete_entries("config", found)[0]

@@ -70,15 +70,17 @@ class ConfigWriter(ServiceBase):
         stored = {f: each for f, each in before.envelopes.items() if not options.merge or f in values or f in options.remove}
         return diff_encrypted_fields(keyring, partial(config_place, before.application, before.name), stored, values)
 
-    async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
-        """Move a configuration into the history, and return its version. Raises ConfigNotFound."""
+    async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool, version: int = 0) -> int:
+        """Move a configuration into the history, and return its version. Raises ConfigNotFound, also if `version` is
+        neither 0 nor the current one.
+        """
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         self._require_keyring_for_history(application)
         if dry_run:
             return (await self._executor(self._repository.get_config, application.name, name, to_replace=True)).version
         permit.audit("delete configuration", f"{application.name}/{name}")
-        return await self._executor(self._repository.delete_config, application.name, name, self._author(permit))
+        return await self._executor(self._repository.delete_config, application.name, name, self._author(permit), version)
 
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> ConfigRecord | None:
         try:

@@ -128,15 +128,17 @@ class ConfigService(ServiceBase):
         return permit
 
     def cached_response(
-        self, call: Call, application_name: str, name: str, client_etags: Container[str], *, reveal: bool
+        self, call: Call, application_name: str, name: str, client_etags: Container[str], *, reveal: bool, version: int = 0
     ) -> ConfigResponse | None:
-        """Like `get_response`, but only if the answer is in the cache. Otherwise, return None and do nothing."""
+        """Like `get_response`, but only if the answer is in the cache, and `version` is 0 or the current one. Otherwise, return
+        None and do nothing.
+        """
         application = self._authorizer.cached_application(application_name)
         if application is None:
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
         cached = self._cache.get_fresh((application_name, (name,)))
-        sealed = cached.responses.get(reveal) if cached is not None else None
+        sealed = cached.responses.get(reveal) if cached is not None and version in (0, cached.record.version) else None
         if sealed is None or sealed.application is not application:
             return None
         keyring = self._node.keyring_for_decryption()
@@ -178,6 +180,12 @@ class ConfigService(ServiceBase):
             cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)
             self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
         return ConfigResponse(etag, body)
+
+    async def current_version(self, call: Call, application_name: str, name: str) -> int:
+        """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""
+        application = await self._authorizer.load_application(application_name)
+        self._authorize_read(call, application, reveal=True)
+        return (await self._read_through_cache(application, name))[0].record.version
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""

@@ -22,6 +22,7 @@ from ssod.mappings.routes import MappingRoutes
 from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
 from ssod.openbao.kv_metadata import OpenBaoKvMetadataRoutes
+from ssod.openbao.kv_versions import OpenBaoKvVersionRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
 from ssod.rights.routes import RightsRoutes
@@ -79,8 +80,9 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
     ]
     openbao = [
         *OpenBaoSystemRoutes(context).routes(),
-        *OpenBaoKvRoutes(services.configs, services.config_writer).routes(),
-        *OpenBaoKvMetadataRoutes(services.applications, services.configs).routes(),
+        *OpenBaoKvRoutes(services.configs, services.config_writer, services.history).routes(),
+        *OpenBaoKvMetadataRoutes(services.applications, services.configs, services.history).routes(),
+        *OpenBaoKvVersionRoutes(services.config_writer, services.history).routes(),
         *OpenBaoTransitRoutes(context, services.encryption).routes(),
     ]
     return RouteTables(api=[*api, *OpenApiRoutes([*api, *openbao]).routes()], page=page, openbao=openbao)

@@ -138,7 +138,7 @@ class OpenBaoApp(App):
                 return super()._match_pattern(b"/".join([*parts[: length - 1], b"%2F".join(parts[length - 1 :])]))
         if parts[2:3] in ([b"kv"], [b"secret"]):
             raise OpenBaoFeatureNotSupported(
-                "the KV engine supports only `data` and `metadata` of version 2, and only the newest version of a secret",
+                "the KV engine supports only `data`, `metadata`, `delete`, `undelete` and `destroy` of version 2",
                 next_step=f"if the client uses version 1 of the engine, let it use version 2; {OPENBAO_DOCS_HINT}",
             )
         raise OpenBaoFeatureNotSupported(

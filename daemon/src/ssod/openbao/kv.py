@@ -1,35 +1,37 @@
-"""Serves configurations as secrets of OpenBao's KV engine, version 2."""
+"""Reads and writes configurations as secrets of OpenBao's KV engine, version 2."""
 
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
+from http import HTTPStatus
 from typing import cast
 
 import msgspec
 
 from ssod.api.app import Request
+from ssod.api.response import Response, encode_json
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, OPEN_TO_ANYBODY, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
 from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import encode_config_answer
 from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigService
+from ssod.core.history import Version
 from ssod.core.limits import OPENBAO_AGENT_REFRESH_SECONDS
-from ssod.errors import (
-    ApplicationNotFound,
-    ConfigNotFound,
-    OpenBaoFeatureNotSupported,
-    VersionConflict,
-)
+from ssod.errors import ConfigNotFound, VersionConflict, VersionNotFound
+from ssod.history.service import HistoryService
 from ssod.openbao import schemas
 from ssod.openbao.kv_engine import KvEngineRoutes
-from ssod.openbao.kv_metadata import require_config_entry
+from ssod.openbao.kv_metadata import listed_versions, version_times
 from ssod.openbao.parameters import lenient_body_decoder, openbao_answer, query_count
 from ssod.schemas.base import format_timestamp
 
-KV_VERSION_PARAMETER = QueryParameter("version", int, "The newest version, or 0 for that.")
+KV_VERSION_PARAMETER = QueryParameter("version", int, "The version; 0 for the newest. Only administrators can read an old one.")
 
 # Clients search an error for these words.
 CAS_MISMATCH_MESSAGE = "check-and-set parameter did not match the current version"
+
+# A deleted version has status 404 and a body, so it needs its own response.
+ReadResult = schemas.Answer[schemas.KvSecret] | Response
 
 _decode_secret_body = lenient_body_decoder(schemas.SecretBody)
 _decode_patch_body = lenient_body_decoder(schemas.PatchBody)
@@ -50,11 +52,10 @@ _config_answer_decoder = msgspec.json.Decoder(_NativeConfigAnswer)
 class OpenBaoKvRoutes(KvEngineRoutes):
     """A read returns the data of `GET /v1/applications/A/config/C?reveal=true` in another form."""
 
-    def __init__(self, configs: ConfigService, writer: ConfigWriter) -> None:
-        self._writer = writer
+    def __init__(self, configs: ConfigService, writer: ConfigWriter, history: HistoryService) -> None:
         self._configs = configs
-
-    # Agents repeat these requests all the time. To be fast, their handlers use a coroutine only if they must wait.
+        self._writer = writer
+        self._history = history
 
     @route(
         "GET",
@@ -62,21 +63,39 @@ class OpenBaoKvRoutes(KvEngineRoutes):
         "Read a configuration with every value; audited as a disclosure",
         "reveal configuration",
         query=(KV_VERSION_PARAMETER,),
-        problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
+        problems=(*APPLICATION_ERRORS, ConfigNotFound, VersionNotFound, *DECRYPT_ERRORS),
         fast=True,
     )
-    def read(self, request: Request) -> schemas.Answer[schemas.KvSecret] | Awaitable[schemas.Answer[schemas.KvSecret]]:
+    def read(self, request: Request) -> ReadResult | Awaitable[ReadResult]:
+        """Agents repeat this request all the time. To be fast, it uses a coroutine only if it must wait."""
         application, name = request.path
-        version = query_count(request, "version")
-        config = self._configs.cached_response(request.call, application, name, (), reveal=True)
+        number = query_count(request, "version") if request.query else 0
+        config = self._configs.cached_response(request.call, application, name, (), reveal=True, version=number)
         if config is None or config.body is None:
-            return self._read_uncached(request, version)
-        return _kv_secret_answer(request, config.body, version)
+            return self._read_uncached(request, number)
+        return _kv_secret_answer(request, config.body)
 
-    async def _read_uncached(self, request: Request, version: int) -> schemas.Answer[schemas.KvSecret]:
+    async def _read_uncached(self, request: Request, number: int) -> ReadResult:
         application, name = request.path
-        config = await self._configs.get_response(request.call, application, name, (), encode_config_answer, reveal=True)
-        return _kv_secret_answer(request, cast("bytes", config.body), version)
+        with suppress(ConfigNotFound):
+            if not number or number == await self._configs.current_version(request.call, application, name):
+                config = await self._configs.get_response(request.call, application, name, (), encode_config_answer, reveal=True)
+                answer = _kv_secret_answer(request, cast("bytes", config.body))
+                if number in (0, answer.data.metadata.version):  # a write may have replaced it meanwhile
+                    return answer
+        version = await self._find_version(request, number)
+        if version is None:
+            raise VersionNotFound(f"{application}/{name} does not have this version")
+        if version.state != "kept":
+            return _absent_version_response(request, {"data": None, "metadata": _version_metadata(version)})
+        old = await self._history.get_config_version(request.call, application, name, version.number, reveal=True)
+        return _kv_secret_answer(request, encode_config_answer(old))
+
+    async def _find_version(self, request: Request, number: int) -> Version | None:
+        """The version with this number, or the newest one for 0. None if the metadata does not list it, or if it is current."""
+        history = await self._history.config_versions(request.call, *request.path)
+        number = number or history.versions[0].number
+        return next((each for each in listed_versions(history) if each.number == number and each.state != "current"), None)
 
     @route(
         "POST",
@@ -88,7 +107,7 @@ class OpenBaoKvRoutes(KvEngineRoutes):
     )
     async def write(self, request: Request) -> schemas.Answer[schemas.Metadata]:
         body, ignored = _decode_secret_body(request.body)
-        return await self._put_config(request, body.data, _expected_cas_version(body.options), ignored)
+        return await self._put(request, body.data, _write_options(body.options), ignored)
 
     @route(
         "PATCH",
@@ -96,48 +115,31 @@ class OpenBaoKvRoutes(KvEngineRoutes):
         "Change some fields of a configuration",
         "change configuration",
         body=schemas.PatchBody,
-        problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS, *WRITE_ERRORS),
+        problems=(*APPLICATION_ERRORS, ConfigNotFound, *WRITE_ERRORS),
     )
-    async def patch(self, request: Request) -> schemas.Answer[schemas.Metadata]:
-        """Change some fields, by reading the configuration and writing all fields back. The audit log records both."""
+    async def patch(self, request: Request) -> schemas.Answer[schemas.Metadata] | Response:
         body, ignored = _decode_patch_body(request.body)
-        application, name = request.path
-        config = await self._configs.get(request.call, application, name, reveal=True)
-        expected = _expected_cas_version(body.options)
-        if expected not in {None, config.record.version}:
-            raise VersionConflict(CAS_MISMATCH_MESSAGE)
-        fields = {field: value for field, value in (config.properties | body.data).items() if value is not None}
-        return await self._put_config(request, fields, config.record.version, ignored)
+        values = {field: value for field, value in body.data.items() if value is not None}
+        options = _write_options(body.options)._replace(merge=True, remove=body.data.keys() - values.keys(), must_exist=True)
+        try:
+            return await self._put(request, values, options, ignored)
+        except ConfigNotFound:
+            newest = await self._find_version(request, 0)
+            if newest is None:
+                raise
+            if options.if_version not in {None, newest.number}:
+                raise VersionConflict(CAS_MISMATCH_MESSAGE) from None
+            return _absent_version_response(request, _version_metadata(newest))
 
-    async def _put_config(
-        self, request: Request, fields: dict[str, str], expected: int | None, ignored: Sequence[str]
+    async def _put(
+        self, request: Request, values: dict[str, str], options: WriteOptions, ignored: Sequence[str]
     ) -> schemas.Answer[schemas.Metadata]:
         application, name = request.path
         try:
-            await self._writer.put(request.call, application, name, fields, WriteOptions(expected), dry_run=False)
+            written = await self._writer.put(request.call, application, name, values, options, dry_run=False)
         except VersionConflict:
             raise VersionConflict(CAS_MISMATCH_MESSAGE) from None
-        entry = await require_config_entry(self._configs, request)
-        return openbao_answer(request, schemas.Metadata(entry.version, format_timestamp(entry.updated_at)), ignored)
-
-    @route(
-        "DELETE",
-        "/v1/kv/{application}/data/{config}",
-        "Delete a configuration, if it is there",
-        "change configuration",
-        problems=(ApplicationNotFound,),
-    )
-    @route(
-        "DELETE",
-        "/v1/kv/{application}/metadata/{config}",
-        "Delete a configuration, if it is there",
-        "change configuration",
-        problems=(ApplicationNotFound,),
-    )
-    async def delete(self, request: Request) -> None:
-        application, name = request.path
-        with suppress(ConfigNotFound):  # clients expect success, even if there is nothing to delete
-            await self._writer.delete(request.call, application, name, dry_run=False)
+        return openbao_answer(request, schemas.Metadata(written.version, format_timestamp(written.updated_at)), ignored)
 
     @route(
         "GET",
@@ -150,20 +152,21 @@ class OpenBaoKvRoutes(KvEngineRoutes):
         raise ConfigNotFound(f"{request.path[0]} is not a configuration", next_step="read secret/APPLICATION/CONFIGURATION")
 
 
-def _expected_cas_version(options: schemas.Options | None) -> int | None:
-    """The version that the client wants to replace. None if it can be any version."""
-    return None if options is None or options.cas is None else int(options.cas)
+def _write_options(options: schemas.Options | None) -> WriteOptions:
+    return WriteOptions() if options is None or options.cas is None else WriteOptions(int(options.cas), is_cas=True)
 
 
-def _kv_secret_answer(request: Request, body: bytes, version: int) -> schemas.Answer[schemas.KvSecret]:
+def _version_metadata(version: Version) -> schemas.Metadata:
+    return schemas.Metadata(version.number, **msgspec.structs.asdict(version_times(version)))
+
+
+def _absent_version_response(request: Request, data: object) -> Response:
+    """By `data`, clients tell a deleted or destroyed version from one that has never existed."""
+    return Response(encode_json(msgspec.structs.asdict(openbao_answer(request, data)) | {"errors": []}), HTTPStatus.NOT_FOUND)
+
+
+def _kv_secret_answer(request: Request, body: bytes) -> schemas.Answer[schemas.KvSecret]:
     config = _config_answer_decoder.decode(body)
-    if version > config.version:
-        raise ConfigNotFound(f"there is no version {version} yet", next_step="read the newest one")
-    if version not in {0, config.version}:
-        raise OpenBaoFeatureNotSupported(
-            f"version {version} no longer exists: ssod keeps only the newest version, which is {config.version}",
-            next_step="read it without a version",
-        )
     secret = schemas.KvSecret(cast("dict[str, str]", config.properties), schemas.Metadata(config.version, config.updated_at))
     answer = openbao_answer(request, secret)
     answer.lease_duration = OPENBAO_AGENT_REFRESH_SECONDS

@@ -5,10 +5,13 @@ from contextlib import suppress
 from ssod.api.app import Request
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
+from ssod.applications.config_repository import config_not_found_error
 from ssod.applications.configs import ConfigService
 from ssod.applications.service import ApplicationService
-from ssod.db.records import ConfigEntry
+from ssod.core.history import Version
+from ssod.db.clock import from_microseconds
 from ssod.errors import ApplicationNotFound, ConfigNotFound, DatabaseUnavailable, MalformedRequest, OpenBaoFeatureNotSupported
+from ssod.history.service import EntryHistory, HistoryService
 from ssod.openbao import schemas
 from ssod.openbao.kv_engine import KvEngineRoutes
 from ssod.openbao.parameters import QueryFlag, openbao_answer, query_count, query_flag
@@ -23,9 +26,10 @@ KV_LIST_PARAMETERS = (
 
 
 class OpenBaoKvMetadataRoutes(KvEngineRoutes):
-    def __init__(self, applications: ApplicationService, configs: ConfigService) -> None:
+    def __init__(self, applications: ApplicationService, configs: ConfigService, history: HistoryService) -> None:
         self._applications = applications
         self._configs = configs
+        self._history = history
 
     @route(
         "GET",
@@ -63,23 +67,37 @@ class OpenBaoKvMetadataRoutes(KvEngineRoutes):
         return _list_answer(request, await self._names(request, request.path[0]))
 
     async def _names(self, request: Request, application: str) -> list[str]:
-        return [each.name for each in await self._configs.list_configs(request.call, application)]
+        """As in OpenBao, a deleted secret stays in the list while it has a version."""
+        current = {each.name for each in await self._configs.list_configs(request.call, application)}
+        return list(current.union(await self._history.deleted_config_names(request.call, application)))
 
     @route(
         "GET",
         "/v1/kv/{application}/metadata/{config}",
-        "Show the version of a configuration",
+        "Show the versions of a configuration",
         "list configuration",
-        query=KV_LIST_PARAMETERS,
+        query=KV_LIST_PARAMETERS[:2],
         problems=(ApplicationNotFound, ConfigNotFound),
     )
-    async def show_metadata(self, request: Request) -> schemas.Answer[schemas.SecretMetadata] | schemas.Answer[schemas.Keys]:
-        entry = await require_config_entry(self._configs, request)
+    async def show_metadata(self, request: Request) -> schemas.Answer[schemas.SecretMetadata]:
+        history = await self._require_history(request)
         if query_flag(request, "list") or query_flag(request, "scan"):
-            return _list_answer(request, [])  # a configuration has nothing below it
-        time = format_timestamp(entry.updated_at)
-        versions = {str(entry.version): schemas.VersionTimes(time)}
-        return openbao_answer(request, schemas.SecretMetadata(entry.version, entry.version, time, time, versions))
+            raise ConfigNotFound("a configuration has nothing below it")
+        versions = {each.number: version_times(each) for each in reversed(listed_versions(history))}
+        # For the current version, give the same time as a read does.
+        for each in await self._configs.list_configs(request.call, request.path[0]):
+            if (each.name, each.version) == (history.entry.name, history.current):
+                versions[each.version].created_time = format_timestamp(each.updated_at)
+        oldest, newest = min(versions), max(versions)
+        metadata = schemas.SecretMetadata(
+            current_version=history.versions[0].number,
+            # In OpenBao, this is 0 until the limit is reached.
+            oldest_version=0 if oldest == 1 and newest < history.application.history.versions else oldest,
+            created_time=versions[oldest].created_time,
+            updated_time=versions[newest].created_time,
+            versions={str(number): times for number, times in versions.items()},
+        )
+        return openbao_answer(request, metadata)
 
     @route(
         "POST",
@@ -89,27 +107,42 @@ class OpenBaoKvMetadataRoutes(KvEngineRoutes):
         problems=(ApplicationNotFound, ConfigNotFound),
     )
     async def accept_default_metadata(self, request: Request, body: schemas.MetadataBody) -> None:
-        """Accept settings that change nothing. Terraform sends back the settings that it has read when it changes a secret."""
+        """Accept settings that change nothing. Terraform sends back the settings that it has read when it changes a secret. It may
+        have read `max_versions: 1` from an earlier release.
+        """
+        application = (await self._require_history(request)).application
         if (
-            body.max_versions not in {None, 0, 1, "0", "1"}
+            str(body.max_versions or 0) not in {"0", "1", str(application.history.versions)}
             or not {body.cas_required, body.metadata_cas_required} <= {None, False, "false"}
             or body.delete_version_after not in {None, 0, "0", "0s"}
             or body.custom_metadata
             or body.metadata_cas is not None
         ):
             raise OpenBaoFeatureNotSupported(
-                "a configuration has one version and no settings",
-                next_step=f"leave out {', '.join(body.__struct_fields__)}",
+                "a configuration has no settings of its own",
+                next_step=f"leave them out; the number of versions is `history` of application {application.name}",
             )
-        await require_config_entry(self._configs, request)
+
+    async def _require_history(self, request: Request) -> EntryHistory:
+        history = await self._history.config_versions(request.call, *request.path)
+        if not listed_versions(history):
+            raise config_not_found_error(*request.path)
+        return history
 
 
-async def require_config_entry(configs: ConfigService, request: Request) -> ConfigEntry:
-    application, name = request.path
-    for each in await configs.list_configs(request.call, application):
-        if each.name == name:
-            return each
-    raise ConfigNotFound(f"application {application} has no configuration {name!r}", next_step="list them")
+def listed_versions(history: EntryHistory) -> list[Version]:
+    """The versions that clients see, newest first. A secret whose versions are all destroyed or expired is absent."""
+    versions = [each for each in history.versions if each.state not in {"expired", "missing"}]
+    return versions if any(each.state != "destroyed" for each in versions) else []
+
+
+def version_times(version: Version) -> schemas.VersionTimes:
+    """Clients need a time, so an unknown one is the year 1970. For them, an unreadable version is a destroyed one."""
+    return schemas.VersionTimes(
+        created_time=format_timestamp(from_microseconds(version.written.at if version.written else 0)),
+        deletion_time=format_timestamp(from_microseconds(version.deleted.at)) if version.deleted else "",
+        destroyed=version.state in {"destroyed", "unreadable"},
+    )
 
 
 def _list_answer(request: Request, keys: list[str]) -> schemas.Answer[schemas.Keys]:

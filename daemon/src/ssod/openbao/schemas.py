@@ -11,6 +11,7 @@ from ssod.schemas.base import Bytes
 T = TypeVar("T")
 # Like OpenBao, ssod accepts numbers and flags as text, because `bao write` sends only text. A member may be null.
 CasVersion = Annotated[int, msgspec.Meta(ge=0)] | Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")]
+VersionNumbers = int | Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}(,[0-9]{1,18})*$")]
 # Line ends are allowed, because the command `base64` writes them.
 Base64 = Annotated[str, msgspec.Meta(extra_json_schema={"pattern": "^[A-Za-z0-9+/=\\r\\n]*$"})]
 TransitItemReference = Annotated[str, msgspec.Meta(max_length=limits.MAX_FREE_TEXT_LENGTH)]
@@ -53,14 +54,16 @@ class VersionTimes(msgspec.Struct):
 
 
 class SecretMetadata(msgspec.Struct):
-    """ssod keeps only the current version."""
+    """`max_versions` is 0, because the limit belongs to the application."""
 
     current_version: int
     oldest_version: int
     created_time: str
     updated_time: str
     versions: dict[str, VersionTimes]
-    max_versions: int = 1
+    max_versions: int = 0
+    current_metadata_version: int = 0
+    metadata_cas_required: bool = False
     cas_required: bool = False
     delete_version_after: str = "0s"
     custom_metadata: None = None
@@ -93,6 +96,15 @@ class PatchBody(msgspec.Struct):
 
     data: dict[str, FieldValue | None]
     options: Options | None = None
+
+
+class VersionsBody(msgspec.Struct):
+    versions: Annotated[list[VersionNumbers], msgspec.Meta(min_length=1)] | VersionNumbers
+
+    @property
+    def numbers(self) -> set[int]:
+        given = self.versions if isinstance(self.versions, list) else [self.versions]
+        return {int(number) for each in given for number in str(each).split(",")}
 
 
 class MountOptions(msgspec.Struct):
