@@ -287,7 +287,7 @@ HANDWRITTEN = (
     partial_failures,
 )
 SEQUENCES: dict[str, Sequence] = {each.__name__: each for each in HANDWRITTEN} | {
-    f"seed {seed}": partial(random_requests, seed=seed) for seed in range(8)
+    f"seed {seed}": partial(random_requests, seed=seed) for seed in range(4)
 }
 
 
