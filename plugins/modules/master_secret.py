@@ -256,6 +256,8 @@ def reencrypt_in_batches(module: SsoModule) -> Fields:
         batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": REENCRYPTION_BATCH_SIZE})
         renewed += batch["renewed"]
         damaged += batch["damaged"]
+        for each in batch.get("unreadable", ()):
+            module.warn(f"version {each['field']} of {each['application']}/{each['owner']} is damaged, and nobody can bring it back")
         after = batch["last"]
         if after is None or time.monotonic() - started > module.params["seconds"]:
             return fetch_rotation_progress(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - started, 1))
