@@ -116,7 +116,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._history import ENTRY_OPTIONS, entry_path
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
@@ -174,7 +174,7 @@ class HistoryChange:
         elif state == "undeleted":
             self._record(self._api.post(*path, "undelete", body={}, dry_run=self._dry_run))
         elif state == "rolled_back":
-            self._roll_back_entry(path, params["to_version"])
+            self._record(self._api.post(*path, "rollback", body={"to": params["to_version"]}, dry_run=self._dry_run))
         else:
             return {"same_values": self._destroy(path, params["versions"])}
         return {}
@@ -184,18 +184,6 @@ class HistoryChange:
             (self._skipped if entry["action"] == "skip" else self.changes).append(describe_entry(entry))
         if entry["left_out"]:
             self._warn(f"{entry['name']} does not get these values back, because the application lacks their fields: {', '.join(entry['left_out'])}")
-
-    def _roll_back_entry(self, path: t.Sequence[str], version: int) -> None:
-        try:
-            self._record(self._api.post(*path, "rollback", body={"to": version}, dry_run=self._dry_run))
-        except SsodRefusal as refusal:
-            # The new version of the first run may have pushed the old one out of the history.
-            if refusal.problem != "version-not-found" or not self._is_copy_of(path, version):
-                raise
-
-    def _is_copy_of(self, path: t.Sequence[str], version: int) -> bool:
-        newest = self._api.get(*path, "history")["versions"][0]
-        return newest["state"] == "current" and (newest["written"] or {}).get("restored") == version
 
     def _restore_application(self, name: str, verb: str, body: Fields) -> None:
         position: Fields = {}

@@ -45,6 +45,20 @@ def test_history_names_the_author_the_server_and_the_fields(on_servers: OnServer
     on_servers(scenario)
 
 
+def test_second_rollback_to_the_oldest_version_changes_nothing(on_servers: OnServers) -> None:
+    """The first one has pushed this version out of the history."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        await define(m1, "store", history={"versions": 2})
+        for host in ("right", "wrong"):
+            await write(m1, "in", {"host": host})
+        for action in ("rollback", "none"):
+            assert (await m1.history.rollback(OWNER, config("in"), 1, None, dry_run=False)).step.action == action
+        assert await read(m1, "in") == (3, {"host": "right"})
+
+    on_servers(scenario)
+
+
 def test_no_table_has_the_ciphertext_after_destroy(on_servers: OnServers) -> None:
     """The answer names the other versions with the same password."""
 

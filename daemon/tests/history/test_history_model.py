@@ -22,26 +22,27 @@ Values = dict[str, str]
 
 @dataclass
 class ModelEntry:
-    """`values` has the current version and the kept ones."""
+    """`values` has the current version and the kept ones. The newest version is a copy of the version `source`."""
 
     newest: int = 0
     is_live: bool = False
+    source: int | None = None
     values: dict[int, Values] = field(default_factory=dict)
 
     @property
     def current(self) -> int:
         return self.newest if self.is_live else 0
 
-    def write(self, values: Values) -> None:
+    def write(self, values: Values, source: int | None = None) -> None:
         if not self.is_live or self.values[self.newest] != values:
-            self.newest, self.is_live = self.newest + 1, True
+            self.newest, self.is_live, self.source = self.newest + 1, True, source
             self.values = {n: each for n, each in self.values.items() if n > self.newest - KEPT_VERSIONS} | {self.newest: values}
 
     def restore(self, version: int) -> None:
         if version == self.newest:
             self.is_live = True
         else:
-            self.write(self.values[version])
+            self.write(self.values[version], version)
 
 
 class Model:
@@ -89,6 +90,8 @@ class Model:
         if version in entry.values:
             entry.restore(version)
             assert (await host.history.rollback(OWNER, config(name), version, None, dry_run=False)).version == entry.newest
+        elif entry.is_live and entry.source == version <= entry.newest - KEPT_VERSIONS:
+            assert (await host.history.rollback(OWNER, config(name), version, None, dry_run=False)).step.action == "none"
         else:
             with pytest.raises(VersionNotFound if entry.newest else ConfigNotFound):
                 await host.history.rollback(OWNER, config(name), version, None, dry_run=False)

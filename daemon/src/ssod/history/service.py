@@ -157,6 +157,10 @@ class HistoryService(ServiceBase):
             number = to or max(history.current, *(each.number + 1 for each in history.versions[1:]), 0) - 1
             if not number:
                 raise RollbackRefused(f"{entry} has no earlier version", next_step="write the right values, or delete it")
+            written = history.versions[0].written
+            if to is not None and history.current and written is not None and written.restored == to and history.find(to) is None:
+                # The first run of this rollback has pushed its source out of the history.
+                return RestoredEntry(entry.kind, Step(history.entry.name, "none", history.current, to), history.current)
             return await self._restore(permit, history, number, dry_run=dry_run)
 
         # The version before depends on the current one, so the caller must decide again if that changes.

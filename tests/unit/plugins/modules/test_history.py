@@ -75,19 +75,6 @@ def test_destroy_warns_about_versions_with_the_same_password(rig: Rig, ssod: Fak
 
 
 @pytest.mark.parametrize(
-    ("state", "written", "is_done"),
-    [("current", change(3, restored=1), True), ("current", change(3, restored=2), False), ("current", None, False), ("deleted", change(3, restored=1), False)],
-)
-def test_expired_version_is_accepted_only_if_the_current_one_is_its_copy(
-    rig: Rig, ssod: FakeSsod, state: str, written: dict[str, t.Any] | None, is_done: bool
-) -> None:
-    ssod.overrides[f"POST {GATEWAY}/rollback"] = Problem(404, "version-not-found")
-    ssod.overrides[f"GET {GATEWAY}/history"] = history(state, written)
-    result = rig.run("history", **ROLLBACK)
-    assert (result["changed"], result.get("problem")) == (False, None if is_done else "version-not-found")
-
-
-@pytest.mark.parametrize(
     ("verb", "options", "body"), [("rollback", APPLICATION_ROLLBACK, {"to": TIME}), ("undelete", {"application": "payroll", "state": "undeleted"}, {})]
 )
 def test_an_application_comes_back_page_by_page(rig: Rig, ssod: FakeSsod, verb: str, options: dict[str, t.Any], body: dict[str, t.Any]) -> None:
