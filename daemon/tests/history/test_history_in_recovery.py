@@ -101,6 +101,19 @@ def test_a_name_that_had_a_history_gets_only_the_new_one_and_higher_numbers(play
     play(scenario)
 
 
+@pytest.mark.parametrize("anns_versions", [0, 1])
+def test_deleted_credentials_do_not_go_to_the_new_owner_of_the_name(play: Play, anns_versions: int) -> None:
+    async def scenario(master: Host, _: Host) -> None:
+        for name, count in (("bob", 3), ("ann", anns_versions)):
+            await write_passwords(master, name, count)
+            if count:
+                await master.mappings.delete(OWNER, "people", f"user:{name}", dry_run=False)
+        recover(master, {"user:ann": "user:bob"})
+        assert list(old_passwords(master).values()) == ["ann1"] * anns_versions
+
+    play(scenario)
+
+
 def test_an_application_comes_back_with_the_new_names(play: Play) -> None:
     async def scenario(master: Host, _: Host) -> None:
         before = now()

@@ -50,7 +50,9 @@ def _rename_in_definitions(connection: Connection, keyring: Keyring, renamed: Ma
 
 
 def _move_mapping_histories(connection: Connection, keyring: Keyring, renamed: Mapping[str, str]) -> None:
-    """If several principals get one name, only one history stays: that of the mapping that exists, or else the longest."""
+    """If several principals get one name, only one history stays: that of the mapping that exists, or else the longest. A deleted
+    mapping whose name goes to another principal loses its history.
+    """
     names = sorted({*renamed, *renamed.values()})
     mappings = select(t.mapping.c.application, t.mapping.c.principal, t.mapping.c.version).where(t.mapping.c.principal.in_(names))
     live = {(row[0], row[1]): row[2] for row in connection.execute(mappings)}
@@ -65,7 +67,8 @@ def _move_mapping_histories(connection: Connection, keyring: Keyring, renamed: M
 
     records, versions, now = [], [], read_database_microseconds(connection)
     for (application, name), candidates in sources.items():
-        source = max(candidates, key=lambda each: (each in live, newest[each]))
+        own = [each for each in candidates if each in live or each[1] in renamed]
+        source = max(own, key=lambda each: (each in live, newest[each]), default=(application, ""))
         entry = {"application": application, "kind": "mapping", "name": source[1]}
         for row in connection.execute(select(t.history).filter_by(**entry)).mappings():
             # A rollback leaves a mapping alone if its own user has changed it, and it recognizes that user by name.
@@ -74,7 +77,7 @@ def _move_mapping_histories(connection: Connection, keyring: Keyring, renamed: M
             key = OldVersionKey(application, "mapping", name, version)
             content = decrypt_old_version(connection, keyring, key._replace(name=source[1]))
             versions.append(key._asdict() | _seal(keyring, key, content))
-        if (highest := max(newest[each] for each in candidates)) > newest[source]:
+        if (highest := max(newest[each] for each in candidates)) > newest.get(source, 0):
             # This record makes the next version's number higher than those of the removed histories.
             removal = {"name": name, "version": highest, "at": now, "action": "destroy", "replaced": None, "restored": None}
             records.append(entry | removal | {"caller": "", "server": "", "fields": ""})
