@@ -59,6 +59,17 @@ def test_second_rollback_to_the_oldest_version_changes_nothing(on_servers: OnSer
     on_servers(scenario)
 
 
+def test_server_finds_a_wanted_version_before_its_notification_arrives(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, s1: Host) -> None:
+        await write(m1, "in", {"host": "first"})
+        s1.feed.mark_connected()
+        assert await s1.configs.current_version(USER, "store", "in", 1) == 1
+        await write(m1, "in", {"host": "second"})
+        assert [await s1.configs.current_version(USER, "store", "in", wanted) for wanted in (1, 2)] == [1, 2]
+
+    on_servers(scenario)
+
+
 def test_no_table_has_the_ciphertext_after_destroy(on_servers: OnServers) -> None:
     """The answer names the other versions with the same password."""
 
@@ -104,7 +115,7 @@ def test_new_application_with_an_old_name_does_not_get_the_old_values(on_servers
         await write(m1, "in", {"password": "of the first team"})
         await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await define(m1, "store")
-        assert await write(m1, "in", {"password": "of the second team"}) == 2
+        assert await write(m1, "in", {"password": "of the second team"}, if_version=0, is_cas=True) == 2
         assert await states(m1, config("in")) == {2: "current"}
         with m1.database.transaction() as connection:
             connection.execute(update(t.history).values(at=t.history.c.at + 10**9))

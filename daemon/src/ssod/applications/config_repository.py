@@ -5,7 +5,7 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from sqlalchemy import Connection, bindparam, delete, insert, select, update
+from sqlalchemy import bindparam, delete, func, insert, select, update
 
 from ssod.applications.ciphertexts import Changes, diff_fields
 from ssod.applications.repository import (
@@ -73,7 +73,7 @@ def write_config(history: HistoryWriter, desired: ConfigRecord, key_id: bytes | 
     require_config_store(application)
     require_declared_fields(application, desired.envelopes)
     stored = read_entries(connection, "config", application.name, [name], lock=True).get(name)
-    _require_preconditions(connection, desired, stored, options)
+    _require_preconditions(history, desired, stored, options)
     envelopes = desired.envelopes
     if options.merge and stored is not None:
         signer.require(CONFIGS, stored.row, stored.envelopes)
@@ -103,14 +103,17 @@ def write_config(history: HistoryWriter, desired: ConfigRecord, key_id: bytes | 
 
 
 def _require_preconditions(
-    connection: Connection, desired: ConfigRecord, stored: StoredEntry | None, options: WriteOptions
+    history: HistoryWriter, desired: ConfigRecord, stored: StoredEntry | None, options: WriteOptions
 ) -> None:
     application, name, found = desired.application, desired.name, stored.version if stored is not None else 0
     if stored is None and options.must_exist:
         raise config_not_found_error(application, name)
     if stored is None and options.is_cas:
-        newest = read_newest_versions(connection, application, "config", [name])[name]
-        found = newest.recorded if newest.kept or options.if_version else 0
+        newest = read_newest_versions(history.connection, application, "config", [name])[name]
+        last = select(func.max(t.history.c.at + 0)).filter_by(application=application, kind="config", name=name)
+        # Clients do not see the deleted versions of an earlier application with this name.
+        is_listed = newest.kept and (history.connection.scalar(last) or 0) >= history.application.created_at
+        found = newest.recorded if is_listed or options.if_version else 0
     require_expected_version(f"configuration {application}/{name}", found, options.if_version)
 
 

@@ -15,6 +15,7 @@ from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.db.changes import Change
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
@@ -181,10 +182,13 @@ class ConfigService(ServiceBase):
             self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
         return ConfigResponse(etag, body)
 
-    async def current_version(self, call: Call, application_name: str, name: str) -> int:
+    async def current_version(self, call: Call, application_name: str, name: str, wanted: int) -> int:
         """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""
         application = await self._authorizer.load_application(application_name)
         self._authorize_read(call, application, reveal=True)
+        cached = self._cache.get_fresh((application.name, (name,)))
+        if cached is not None and cached.record.version < wanted:  # the notification of that write may still be on its way
+            self._cache.invalidate(Change("config", application.name, name))
         return (await self._read_through_cache(application, name))[0].record.version
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:

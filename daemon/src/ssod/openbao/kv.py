@@ -78,7 +78,7 @@ class OpenBaoKvRoutes(KvEngineRoutes):
     async def _read_uncached(self, request: Request, number: int) -> ReadResult:
         application, name = request.path
         with suppress(ConfigNotFound):
-            if not number or number == await self._configs.current_version(request.call, application, name):
+            if not number or number == await self._configs.current_version(request.call, application, name, number):
                 config = await self._configs.get_response(request.call, application, name, (), encode_config_answer, reveal=True)
                 answer = _kv_secret_answer(request, cast("bytes", config.body))
                 if number in (0, answer.data.metadata.version):  # a write may have replaced it meanwhile
