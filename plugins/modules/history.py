@@ -44,7 +44,8 @@ options:
   state:
     description:
       - V(rolled_back) gives an entry the values of O(to_version), or brings the application back to O(to_time).
-      - V(undeleted) brings back a deleted entry, or a deleted application with its data. If it is not deleted, nothing changes.
+      - V(undeleted) brings back a deleted entry, or a deleted application with its data. If it is not deleted, nothing changes. It fails for an
+        application that was created again after its deletion.
       - V(destroyed) removes the O(versions) of an entry for good. Older backups and dumps still contain them.
     type: str
     choices: [rolled_back, undeleted, destroyed]

@@ -53,7 +53,8 @@ class EntryHistory(NamedTuple):
 
     def gone_error(self, number: int, why: str) -> VersionNotFound:
         return VersionNotFound(
-            f"version {number} of {self.entry} {why}", next_step=f"choose another one from {self.command('history')}"
+            f"version {number} of {self.entry} {why}",
+            next_step=f"see {self.command('history')}; `rollback --to` brings back another one",
         )
 
 
