@@ -20,6 +20,7 @@ def upgrade() -> None:
     op.add_column("application", sa.Column("history_versions", sa.Integer))
     op.add_column("application", sa.Column("history_days", sa.Integer))
     op.add_column("application", sa.Column("created_at", sa.BigInteger))
+    # `pg_restore --clean` with a dump of an earlier schema resets the revision, but leaves these tables.
     op.create_table(
         "history",
         *entry_columns(),
@@ -30,8 +31,15 @@ def upgrade() -> None:
         sa.Column("caller", sa.Text, nullable=False),
         sa.Column("server", sa.String(253), nullable=False),
         sa.Column("fields", sa.Text, nullable=False),
+        if_not_exists=True,
     )
-    op.create_index("ix_history_at", "history", ["at"])
-    op.create_index("ix_history_application_at", "history", ["application", "at"])
-    op.create_table("old_version", *entry_columns(), sa.Column("key_id", sa.LargeBinary(16)), sa.Column("envelope", sa.LargeBinary))
-    op.create_index("ix_old_version_key_id", "old_version", ["key_id"])
+    op.create_index("ix_history_at", "history", ["at"], if_not_exists=True)
+    op.create_index("ix_history_application_at", "history", ["application", "at"], if_not_exists=True)
+    op.create_table(
+        "old_version",
+        *entry_columns(),
+        sa.Column("key_id", sa.LargeBinary(16)),
+        sa.Column("envelope", sa.LargeBinary),
+        if_not_exists=True,
+    )
+    op.create_index("ix_old_version_key_id", "old_version", ["key_id"], if_not_exists=True)
