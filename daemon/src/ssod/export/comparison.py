@@ -34,11 +34,11 @@ class ImportComparison:
         self.unchanged: Counter[str] = Counter()
 
     async def compare(self, imported: StoreRows) -> None:
-        self._compare_applications(imported)
-        self._compare_roles(imported)
-        await self._compare_configs(imported)
-        await self._compare_mappings(imported)
-        self._compare_unit_credentials(imported)
+        self._compare_applications(imported, self.new, self.different)
+        self._compare_roles(imported, self.new, self.different)
+        await self._compare_configs(imported, self.new, self.different)
+        await self._compare_mappings(imported, self.new, self.different)
+        self._compare_unit_credentials(imported, self.new, self.different)
 
     def _differs(self, section: str, label: str, changes: list[str]) -> bool:
         """Record the result for an entry that exists."""
@@ -48,26 +48,26 @@ class ImportComparison:
             self.unchanged[section] += 1
         return bool(changes)
 
-    def _compare_applications(self, imported: StoreRows) -> None:
+    def _compare_applications(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {each.name: each for each in self._existing.applications}
         for application in imported.applications:
             stored = existing.get(application.name)
             if stored is None:
-                self.new.applications.append(application)
+                new.applications.append(application)
             elif self._differs("applications", f"application {stored.name}", describe_application_changes(stored, application)):
-                self.different.rows.applications.append(application._replace(created_at=stored.created_at))
+                different.rows.applications.append(application._replace(created_at=stored.created_at))
 
-    def _compare_roles(self, imported: StoreRows) -> None:
+    def _compare_roles(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         for role, members in imported.roles.items():
             stored = self._existing.roles.get(role, frozenset())
             changes = [f"{principal} is added" for principal in sorted(members - stored)]
             changes += [f"{principal} is removed" for principal in sorted(stored - members)]
             if members and not stored:
-                self.new.roles[role] = members
+                new.roles[role] = members
             elif self._differs("roles", f"role {role}", changes):
-                self.different.rows.roles[role] = members
+                different.rows.roles[role] = members
 
-    async def _compare_configs(self, imported: StoreRows) -> None:
+    async def _compare_configs(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {(each.application, each.name): each for each in self._existing.configs}
         for number, config in enumerate(imported.configs):
             await yield_periodically(number)
@@ -75,11 +75,11 @@ class ImportComparison:
             label, stored = config_label(*key), existing.get(key)
             changes = self._compare_values(label, partial(config_place, *key), stored.envelopes if stored else {}, config.envelopes)
             if stored is None:
-                self.new.configs.append(config)
+                new.configs.append(config)
             elif self._differs("configs", label, [sentence for _, sentence in changes]):
-                self.different.rows.configs.append(config._replace(version=stored.version))
+                different.rows.configs.append(config._replace(version=stored.version))
 
-    async def _compare_mappings(self, imported: StoreRows) -> None:
+    async def _compare_mappings(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {(owned.application, owned.sealed.mapping.principal): owned.sealed for owned in self._existing.mappings}
         for number, owned in enumerate(imported.mappings):
             await yield_periodically(number)
@@ -87,24 +87,24 @@ class ImportComparison:
             label, stored = mapping_label(*key), existing.get(key)
             changes = self._compare_values(label, partial(credential_place, *key), stored.envelopes if stored else {}, envelopes)
             if stored is None:
-                self.new.mappings.append(owned)
+                new.mappings.append(owned)
                 continue
             changes += _compare_attributes(stored.mapping, mapping, _MAPPING_ATTRIBUTES)
             if self._differs("mappings", label, [sentence for _, sentence in changes]):
                 sealed = owned.sealed._replace(mapping=mapping._replace(version=stored.mapping.version))
-                self.different.rows.mappings.append(owned._replace(sealed=sealed))
-                self.different.changed_mapping_fields[key] = tuple(name for name, _ in changes)
+                different.rows.mappings.append(owned._replace(sealed=sealed))
+                different.changed_mapping_fields[key] = tuple(name for name, _ in changes)
 
-    def _compare_unit_credentials(self, imported: StoreRows) -> None:
+    def _compare_unit_credentials(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {(each.unit, each.credential): each for each in self._existing.unit_credentials}
         for grant in imported.unit_credentials:
             label, stored = unit_credential_label(grant.unit, grant.credential), existing.get((grant.unit, grant.credential))
             if stored is None:
-                self.new.unit_credentials.append(grant)
+                new.unit_credentials.append(grant)
                 continue
             changes = _compare_attributes(stored, grant, ("application", "config", "field"))
             if self._differs("unit_credentials", label, [sentence for _, sentence in changes]):
-                self.different.rows.unit_credentials.append(grant)
+                different.rows.unit_credentials.append(grant)
 
     def _compare_values(
         self, label: str, place: PlaceOfField, stored: Mapping[str, bytes], imported: Mapping[str, bytes]
