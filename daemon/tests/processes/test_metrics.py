@@ -97,14 +97,14 @@ def test_metrics_show_each_step_of_a_rotation(fleet: Callable[..., Fleet]) -> No
     wait_for(lambda: seen()[0] == ["backed_up"], "the backup is seen")
     m1.ok("POST", f"{path}/switch", {"without": []})
     m1.ok("GET", path)
-    assert seen() == (["re_encrypting"], 4, 0)
+    assert seen() == (["re_encrypting"], 5, 0)  # four values, and the first definition of the application
     m1.ok("POST", f"{path}/renew", {"after": None, "limit": 3})
-    assert seen() == (["re_encrypting"], 1, 3)
+    assert seen() == (["re_encrypting"], 2, 3)
     m1.stop()
     m1.start()
-    wait_for(lambda: seen() == (["re_encrypting"], 1, 0), "a master that was started meanwhile counts by itself")
+    wait_for(lambda: seen() == (["re_encrypting"], 2, 0), "a master that was started meanwhile counts by itself")
     m1.ok("POST", f"{path}/renew", {"after": None, "limit": 3})
-    assert seen() == (["idle"], 0, 1)
+    assert seen() == (["idle"], 0, 2)
     of_another = {name for name, _ in samples(s1) if name.startswith("ssod_rotation")}
     assert of_another == {"ssod_rotation_values_renewed_total"}
 

@@ -228,7 +228,7 @@ def test_ssoctl_runs_a_program_at_each_change(ready: Fleet, tmp_path: Path) -> N
         m1.ok("DELETE", CONFIG)
         wait_for(lambda: told.read_text().endswith("\napp/in gone\n"), "the program has run once more")
         write(m1, "new")
-        wait_for(lambda: told.read_text().endswith("\napp/in 1\n"), "the program has run a third time")
+        wait_for(lambda: told.read_text().endswith(f"\napp/in {began + 2}\n"), "the program has run a third time")
         found = {line for line in given.read_text().splitlines() if CANARY in line or line.startswith("SSO_CONFIG")}
         assert found == {"SSO_CONFIG=in"}
     finally:
