@@ -260,6 +260,8 @@ def test_writes_of_a_server_without_history_show_as_gaps(on_servers: OnServers) 
                 connection.execute(update(t.config).values(version=version))
 
         await write(m1, "in", {"host": "a"})
+        await m1.config_writer.delete(OWNER, "store", "in", dry_run=False)
+        await m1.history.undelete(OWNER, config("in"), dry_run=False)
         set_version(3)
         await write(m1, "in", {"host": "b"})
         assert await states(m1, config("in")) == {4: "current", 3: "kept", 2: "missing", 1: "missing"}

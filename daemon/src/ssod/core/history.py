@@ -129,7 +129,8 @@ def summarize_versions(
     deleted = {each.version: each for each in records if each.action in {"delete", "undelete"}}
     deleted = {number: each for number, each in deleted.items() if each.action == "delete"}
     destroyed = {each.version: each for each in records if each.action == "destroy"}
-    replaced = {each.replaced for each in records}
+    # A version that was undeleted is no longer replaced by its deletion.
+    replaced = {each.replaced for each in records if each.action != "delete"} | deleted.keys()
 
     def state_of(number: int) -> VersionState:
         if number in is_readable:
