@@ -38,6 +38,7 @@ from ssod.api.response import json_response
 from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.audit import files
 from ssod.audit.writer import AuditWriter
+from ssod.cli.common.durations import parse_past_time
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.formats.csv_reader import InputLineError, read_csv_mappings
@@ -370,9 +371,9 @@ PARSERS = [
         zlib.error,
     ),
     Parser(
-        "audit show, --since",
-        text_parser(lambda text: cli_audit._parse_since_option(text, datetime.now(UTC))),
-        mutated(b"12h", b"2026-11-23", b"9" * 6 + b"d", b"9" * 12 + b"d"),
+        "a time, or a duration ago",
+        text_parser(lambda text: parse_past_time(text, datetime.now(UTC))),
+        mutated(b"12h", b"2026-11-23", b"0001-01-01T00:00:00.5+23:59", b"9" * 6 + b"d", b"9" * 12 + b"d"),
         CliError,
     ),
     Parser("audit verify, --anchor", text_parser(cli_audit._parse_audit_anchor), mutated(b"12:" + b"0" * 64), CliError),
