@@ -156,7 +156,7 @@ def lists(root: Path, postgres: Postgres, usual: int, rounds: int, blocks: int) 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="a tenth of the mappings, and three short rounds: half a minute")
+    parser.add_argument("--quick", action="store_true", help="a tenth of the mappings, and three short rounds: one minute")
     parser.add_argument("--report", type=Path, default=REPOSITORY / "reports" / "benchmark-history.json")
     options = parser.parse_args()
     usual, rounds, blocks = (10_000, 3, 3) if options.quick else (100_000, 5, 8)
