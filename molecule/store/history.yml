@@ -8,7 +8,7 @@
       holdfast.sso.history: # noqa args[module]
       args: "{{ change }}"
       register: changed
-      ignore_errors: true
+      ignore_errors: true # the test also checks refusals
       when: change is defined
 
     - name: Read the history

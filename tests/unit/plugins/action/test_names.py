@@ -21,7 +21,7 @@ PLAY = """
     - holdfast.sso.credential_mapping: {application: 0777, principal: 'user:alice', external_id: A1}
       ignore_errors: true
     - holdfast.sso.history: {application: 0777, config: 00123, state: undeleted}
-      ignore_errors: true
+      ignore_errors: true  # the test reads each refusal
 """
 
 
