@@ -12,6 +12,7 @@ import msgspec
 
 from ssod.core.access import RoleGrants, check_principal, reject_joined_principals
 from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.core.snapshots import is_rclone_path
 from ssod.core.text import NotText, decode_file
 from ssod.core.validation_messages import PORT_PATTERN, explain_validation_error, unusual_character_hint
 from ssod.errors import MSGSPEC_DECODE_ERRORS, ConfigurationRefused, InvalidValue
@@ -112,6 +113,34 @@ class LocalApiConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     listen: OptionalHostPort = ""
 
 
+SnapshotCount = Annotated[int, msgspec.Meta(ge=1, le=10_000)]
+SnapshotDays = Annotated[int, msgspec.Meta(ge=0, le=36500)]
+
+
+class SnapshotPlaceConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """`path` is a directory, or REMOTE:PATH of rclone. Without `keep_last` and `keep_daily`, those of the section apply."""
+
+    path: Annotated[str, msgspec.Meta(pattern=r"^[^\x00-\x1f\x7f]{1,300}\Z")]
+    keep_last: SnapshotCount | None = None
+    keep_daily: SnapshotDays | None = None
+    delete: bool = True
+
+
+class SnapshotsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """`interval` is the least time between two snapshots after changes, and `overdue_after` how long a change may stay unsaved,
+    both in seconds.
+    """
+
+    environment: str
+    key_file: str = "/etc/ssod/snapshot-key.json"
+    rclone_config: str = "/etc/ssod/rclone.conf"
+    interval: Annotated[float, msgspec.Meta(ge=1, le=86400)] = 120.0
+    overdue_after: Annotated[float, msgspec.Meta(ge=1, le=604800)] = 900.0
+    keep_last: SnapshotCount = 10
+    keep_daily: SnapshotDays = 7
+    places: list[SnapshotPlaceConfig] = []
+
+
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     server: ServerConfig
     database: DatabaseConfig
@@ -123,6 +152,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     events: EventsConfig = EventsConfig()
     page: StatusPageConfig = StatusPageConfig()
     local_api: LocalApiConfig = LocalApiConfig()
+    snapshots: SnapshotsConfig | None = None
     check_rights: bool = False
 
     @property
@@ -156,6 +186,7 @@ def _find_config_errors(config: Config) -> list[str]:
     if config.master.promotion == "automatic" and config.master.managed_by == "cluster":
         problems.append('master.promotion: the cluster decides which server is the master; leave it at "manual"')
     problems.extend(_webhook_config_errors(config.events))
+    problems.extend(_snapshot_config_errors(config.snapshots) if config.snapshots is not None else ())
     if config.page.listen and not _is_loopback(config.page.listen):
         problems.append(
             f"page.listen: {config.page.listen!r} is not a loopback address; write 127.0.0.1:PORT, and use `ssh -L` from other hosts"
@@ -215,6 +246,22 @@ def _webhook_config_errors(events: EventsConfig) -> list[str]:
             problems.append("events.webhook: it holds a password; let a program (events.program) read that elsewhere")
     if events.webhook_ca is not None and not (webhook or "").startswith("https:"):
         problems.append("events.webhook_ca: it is for a webhook at https://...")
+    return problems
+
+
+def _snapshot_config_errors(snapshots: SnapshotsConfig) -> list[str]:
+    files = {"key_file": snapshots.key_file, "rclone_config": snapshots.rclone_config}
+    problems = [f"snapshots.{name}: {path!r} is not an absolute path" for name, path in files.items() if not os.path.isabs(path)]
+    paths = [place.path.rstrip("/") or "/" for place in snapshots.places]
+    # Do not quote a wrong path, because it may be a connection string with a password.
+    for number, path in enumerate(paths):
+        if not os.path.isabs(path) and not is_rclone_path(path):
+            problems.append(
+                f"snapshots.places[{number}].path: write an absolute directory, or REMOTE:PATH with a remote of the rclone"
+                " configuration; URLs and connection strings are refused"
+            )
+        elif path in paths[:number]:
+            problems.append(f"snapshots.places[{number}].path: {path} is listed twice")
     return problems
 
 

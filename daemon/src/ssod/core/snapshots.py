@@ -1,0 +1,101 @@
+"""Decides about snapshots: what a file is called, when the next one is due, and which ones a place keeps."""
+
+import re
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
+from typing import NamedTuple
+
+# The master makes a snapshot at least this often, even without a change (seconds).
+MAX_SNAPSHOT_AGE = 86400.0
+# After a change, wait this long (seconds), because more changes usually follow.
+SETTLE_SECONDS = 2.0
+# Snapshots take at most this share of the time.
+MAX_BUSY_SHARE = 0.1
+
+_TIME_FORMAT = "%Y%m%dT%H%M%SZ"
+_NAME_PATTERN = re.compile(r"([A-Za-z0-9._-]{1,64}-[0-9a-f]{8})-([0-9]{8}T[0-9]{6}Z)-([1-9][0-9]{0,15})\.snapshot")
+# The name of a remote, and a path. A connection string has a comma or a colon in front, and a URL two slashes behind the colon.
+_RCLONE_PATTERN = re.compile(r"\w[\w.+@ -]*:(?!//).*")
+
+
+def is_rclone_path(path: str) -> bool:
+    return _RCLONE_PATTERN.fullmatch(path) is not None
+
+
+def series_name(environment: str, environment_id: str) -> str:
+    """How the names of an environment's snapshots begin."""
+    name = re.sub(r"[^A-Za-z0-9._]+", "-", environment)[:64].strip("-.")
+    return f"{name or 'environment'}-{environment_id[:8]}"
+
+
+class SnapshotName(NamedTuple):
+    """The name of a file. It has the size, so that a listing shows which files are cut off. Names sort by their time."""
+
+    taken_at: datetime
+    series: str
+    size: int
+
+    def __str__(self) -> str:
+        return f"{self.series}-{self.taken_at:{_TIME_FORMAT}}-{self.size}.snapshot"
+
+    def belongs_to(self, environment_id: str) -> bool:
+        return self.series.endswith(f"-{environment_id[:8]}")
+
+
+def parse_snapshot_name(text: str) -> SnapshotName | None:
+    """None for a name that ssod does not write."""
+    match = _NAME_PATTERN.fullmatch(text)
+    if match is None:
+        return None
+    try:
+        name = SnapshotName(datetime.strptime(match[2], _TIME_FORMAT).replace(tzinfo=UTC), match[1], int(match[3]))
+    except ValueError:
+        return None
+    return name if str(name) == text else None
+
+
+def find_snapshots(files: Iterable[tuple[str, int]]) -> dict[SnapshotName, bool]:
+    """The snapshots among files with these names and sizes, the oldest first, and whether each is complete."""
+    found = ((parse_snapshot_name(name), size) for name, size in files)
+    return dict(sorted((name, size == name.size) for name, size in found if name is not None))
+
+
+class Retention(NamedTuple):
+    """Keep the `last` newest snapshots, and the last one of each of the `daily` newest days that have one. No rule uses the present
+    time, so a wrong clock or a long pause does not empty a place.
+    """
+
+    last: int
+    daily: int
+
+
+def select_expired(snapshots: Mapping[SnapshotName, bool], verified: SnapshotName, retention: Retention) -> list[SnapshotName]:
+    """Which snapshots to remove, now that `verified` was read back. Only older ones of the same series can expire."""
+    older = sorted(name for name in snapshots if name.series == verified.series and name.taken_at < verified.taken_at)
+    complete = [*(name for name in older if snapshots[name]), verified]
+    last_of_day = list({name.taken_at.date(): name for name in complete}.values())
+    kept = {*complete[::-1][: retention.last], *last_of_day[::-1][: retention.daily]}
+    return [name for name in older if name not in kept]
+
+
+class LastRun(NamedTuple):
+    """When the last snapshot began (monotonic seconds), and for how many seconds it and its copies have kept this host busy."""
+
+    started: float
+    busy: float
+
+
+def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval: float, *, is_urgent: bool) -> float:
+    """When to begin the next snapshot. `changed_at` is the first change that the last one lacks. A step of a rotation or a new
+    master is urgent, and does not wait for `interval`.
+    """
+    if last is None:
+        return (changed_at or 0.0) + SETTLE_SECONDS
+    if changed_at is None:
+        return last.started + MAX_SNAPSHOT_AGE
+    return max(changed_at + SETTLE_SECONDS, last.started + last.busy / MAX_BUSY_SHARE, 0.0 if is_urgent else last.started + interval)
+
+
+def is_overdue(unsaved_seconds: float | None, snapshot_age: float | None, limit: float) -> bool:
+    """Whether a place has waited too long, either for a change or for the daily snapshot."""
+    return (unsaved_seconds or 0.0) > limit or (snapshot_age or 0.0) > MAX_SNAPSHOT_AGE + limit
