@@ -78,23 +78,32 @@ def test_certificates_are_recorded_only_for_enrolled_servers(world: World) -> No
     assert world.revocations() == [("c", "9")]
 
 
-def test_expired_certificates_are_removed_from_the_revocation_list(world: World) -> None:
-    """TLS refuses expired certificates anyway, and so the list does not grow for ever."""
+def test_revocation_outlasts_its_certificate(world: World) -> None:
+    """Another certificate with the same key may be valid for longer."""
     world.certificates.record(FIRST._replace(expires_at=NOW), NOW)
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
     world.certificates.record(REPLACED, NOW + timedelta(days=1))
-    assert world.revocations() == []
+    assert world.revocations() == [("a", "1")]
 
 
-def test_revocation_stays_when_clock_of_another_server_is_ahead(world: World) -> None:
-    """That server deletes expired certificates. By the database's clock, this one is still valid, and other servers would accept
-    it again.
+def test_key_of_a_server_is_revoked_although_its_known_certificates_have_expired(world: World) -> None:
+    """The server may have got a later certificate while its ssod was down. One row for the key is enough."""
+    world.certificates.record(FIRST._replace(expires_at=NOW), NOW)
+    world.certificates.record(RENEWED._replace(expires_at=NOW + timedelta(days=1)), NOW)
+    world.servers.remove("s1", NOW + timedelta(days=2))
+    assert world.revocations() == [("a", "2")]
+
+
+def test_certificate_stays_known_when_clock_of_another_server_is_ahead(world: World) -> None:
+    """That server deletes expired certificates. By the database's clock, this one is still valid, so PostgreSQL must learn its
+    serial number.
     """
     today = datetime.now(UTC)
-    world.certificates.revoke(Certificate("job", "c" * 64, "9", today + timedelta(days=1)), today)
-    world.certificates.record(REPLACED, today + timedelta(days=2))
-    assert world.revocations() == [("c", "9")]
+    world.certificates.record(FIRST._replace(expires_at=today + timedelta(days=1)), today)
+    world.certificates.record(RENEWED._replace(expires_at=today + timedelta(days=9)), today)
+    world.servers.remove("s1", today + timedelta(days=2))
+    assert world.revocations() == [("a", "1"), ("a", "2")]
 
 
 def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
@@ -109,6 +118,7 @@ def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
 def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) -> None:
     """Otherwise an enrolled server would be locked out. If it has another certificate, the old one can be revoked."""
     world.certificates.record(FIRST, NOW)
+    world.certificates.record(Certificate("s1", "e" * 64, "8", NOW - timedelta(days=1)), NOW)  # an expired one does not help
     with pytest.raises(LastCertificateOfServer, match="s1"):
         world.certificates.revoke(FIRST, NOW)
     with pytest.raises(LastCertificateOfServer, match="s1"):

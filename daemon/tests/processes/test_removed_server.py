@@ -148,8 +148,21 @@ def test_revocation_of_a_program_certificate_can_be_undone(fleet: Fleet) -> None
     own = m1.status()["certificate"]["key"]
     assert m1.refused("PUT", f"/v1/revocations/{own}", body)["type"] == "last-certificate"
     assert m1.refused("PUT", f"/v1/revocations/{'g' * 64}", body)["type"] == "invalid-value"
-    past = body | {"expires_at": "2020-01-01T00:00:00Z"}
-    assert m1.refused("PUT", f"/v1/revocations/{key}", past)["type"] == "invalid-value"
+
+
+def test_revocation_of_an_expired_certificate_locks_out_a_later_one_with_its_key(fleet: Fleet) -> None:
+    m1, s1 = fleet["m1"], fleet["s1"]
+    boss = fleet.authority.issue(fleet.root, "boss", days=3000)
+    key = key_fingerprint(x509.load_pem_x509_certificate(boss[0].read_bytes()))
+    assert s1.call("GET", "/v1/servers", files=boss)[0] == 200
+    m1.ok("PUT", f"/v1/revocations/{key}", {"name": "boss", "serial": "1f", "expires_at": "2020-01-01T00:00:00Z"})
+    m1.ok("DELETE", "/v1/servers/s2")  # this also deletes the rows of expired certificates
+    for server in (m1, s1):
+        server.stop()
+        (server.root / "ledger.json").unlink()
+    for server in (m1, s1):
+        server.start()
+        wait_for(lambda server=server: refused(server, boss), f"{server.name} refuses it")
 
 
 def test_servers_reject_a_master_with_a_revoked_certificate(fleet: Fleet) -> None:

@@ -102,7 +102,7 @@ def revocation_of_another_key(scene: Scene) -> Edit:
 
 @case("change", "certificate.expires_at", LEDGER_EDITS)
 def expired_revocation(scene: Scene) -> Edit:
-    """A server deletes it with the next revocation."""
+    """A server of an earlier version deletes it with the next revocation."""
     program = Revoked(scene)
 
     def expire(sql: Sql) -> None:

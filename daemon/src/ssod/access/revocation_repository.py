@@ -1,7 +1,7 @@
 """Records in the SSO database which certificates the enrolled servers have, and which certificates are revoked.
 
-A revocation is for a public key. So it also applies to other certificates with this key, even to unknown ones. Expired certificates
-are deleted from the table, because TLS refuses them anyway.
+A revocation is for a public key. So it also applies to other certificates with this key, even to unknown ones. For this reason,
+it does not end when the revoked certificate expires.
 """
 
 from collections.abc import Mapping
@@ -64,7 +64,7 @@ class CertificateRepository(Repository):
                 _CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.revoked_at.is_(None)
             )
             for name in sorted({certificate.name, *connection.execute(holders).scalars()}):
-                _require_other_certificate(connection, name, certificate.key)
+                _require_other_certificate(connection, name, certificate.key, now)
             if not _is_certificate_recorded(connection, certificate):
                 connection.execute(insert(t.certificate).values(certificate._asdict()))
             delete_expired_certificates(connection, now)
@@ -91,11 +91,14 @@ def _is_certificate_recorded(connection: Connection, certificate: Certificate) -
     return connection.execute(same).one_or_none() is not None
 
 
-def _require_other_certificate(connection: Connection, name: str, key: str) -> None:
+def _require_other_certificate(connection: Connection, name: str, key: str, now: datetime) -> None:
     if connection.execute(select(t.server.c.name).where(t.server.c.name == name)).one_or_none() is None:
         return
     others = select(func.count()).where(
-        _CERTIFICATE_COLUMNS.name == name, _CERTIFICATE_COLUMNS.key != key, _CERTIFICATE_COLUMNS.revoked_at.is_(None)
+        _CERTIFICATE_COLUMNS.name == name,
+        _CERTIFICATE_COLUMNS.key != key,
+        _CERTIFICATE_COLUMNS.revoked_at.is_(None),
+        _CERTIFICATE_COLUMNS.expires_at > now,
     )
     with_key = select(func.count()).where(_CERTIFICATE_COLUMNS.name == name, _CERTIFICATE_COLUMNS.key == key)
     if connection.execute(with_key).scalar_one() and not connection.execute(others).scalar_one():

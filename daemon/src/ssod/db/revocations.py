@@ -2,7 +2,7 @@
 
 from datetime import datetime
 
-from sqlalchemy import ColumnElement, Connection, delete, select, update
+from sqlalchemy import ColumnElement, Connection, delete, exists, select, update
 
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
@@ -32,4 +32,8 @@ def sign_revocations(connection: Connection, condition: ColumnElement[bool]) -> 
 
 
 def delete_expired_certificates(connection: Connection, now: datetime) -> None:
-    connection.execute(delete(t.certificate).where(_CERTIFICATE_COLUMNS.expires_at < cap_at_database_time(connection, now)))
+    """Keep revoked certificates, and the last one of each key: its key may have a later certificate that no server has recorded."""
+    later = t.certificate.alias("later")
+    has_later = exists().where(later.c.key == _CERTIFICATE_COLUMNS.key, later.c.expires_at > _CERTIFICATE_COLUMNS.expires_at)
+    has_expired = _CERTIFICATE_COLUMNS.expires_at < cap_at_database_time(connection, now)
+    connection.execute(delete(t.certificate).where(has_expired, _CERTIFICATE_COLUMNS.revoked_at.is_(None), has_later))

@@ -1,6 +1,5 @@
 """Repairs the SSO database after a rollback: writes back the master, the secrets and the revocations that the servers have seen."""
 
-from datetime import datetime
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
@@ -30,7 +29,7 @@ class RollbackRepairResult(NamedTuple):
 
 
 def plan_rollback_repair(
-    ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytesSource, now: datetime
+    ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytesSource
 ) -> RollbackRepairPlan:
     """The database gets only secrets that the keyring has, because servers refuse a keyring that lacks one of them."""
     held = {key: each for each in ledger.secrets if (key := bytes.fromhex(each.key_id)) in keyring.keys}
@@ -44,7 +43,7 @@ def plan_rollback_repair(
     # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
     pruned = ledger.pruned_key_ids.difference(keyring.keys)
     return RollbackRepairPlan(
-        keys, current, backup, pruned, ledger.active_revocations(now), sign_ledger_records(ledger.records, keyring, random)
+        keys, current, backup, pruned, ledger.active_revocations, sign_ledger_records(ledger.records, keyring, random)
     )
 
 
@@ -126,7 +125,7 @@ class RollbackRepairService(ServiceBase):
         node = self._node
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
-        plan = plan_rollback_repair(node.ledger, keyring, environment, self._random, now)
+        plan = plan_rollback_repair(node.ledger, keyring, environment, self._random)
         permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()

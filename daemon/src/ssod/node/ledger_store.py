@@ -71,7 +71,7 @@ class LedgerStore:
         self._node.rights.withdraw(ledger.environment, ledger.withdrawals)
         self._node.view.set_ledger(ledger)
         self._node.rights.note_secrets_changed()  # a prune may have been cancelled
-        self._on_change(ledger.active_revocations(self._node.clock.now().utc))
+        self._on_change(ledger.active_revocations)
         if self._node.state.mastership is not Mastership.PASSIVE:
             self._node.wake_waiters()  # the other servers learn the new digest
         return True
@@ -83,29 +83,27 @@ class LedgerStore:
     def merge(self, other: Ledger) -> bool:
         """Add what this server or another enrolled one knows. Returns whether anything was new."""
         ours = self._node.ledger
-        return other.environment == ours.environment and self._set_if_changed(
-            merge_ledgers(ours, other, self._node.clock.now().utc)
-        )
+        return other.environment == ours.environment and self._set_if_changed(merge_ledgers(ours, other))
 
     def merge_from_database(self, stored: StoredLedger, current: bytes | None) -> None:
         """Add what the database has, except for records that this server cannot authenticate. `current` is its current secret."""
         node, environment = self._node, stored.ledger.environment
-        now, keyring, ours = node.clock.now().utc, node.keyring, self._ledger_for(environment)
+        keyring, ours = node.keyring, self._ledger_for(environment)
         if environment != node.ledger.environment:
             ledgers = (node.ledger, *self._other_ledgers)
             self._other_ledgers = [each for each in ledgers if each.environment not in {"", environment}]
         # Before the first secret, a server has nothing to check.
         has_checked_rights = node.rights.is_checked and keyring is not None
-        ledger = merge_ledgers(ours, replace(stored.ledger, records=(), has_checked_rights=has_checked_rights), now)
+        ledger = merge_ledgers(ours, replace(stored.ledger, records=(), has_checked_rights=has_checked_rights))
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(
                 each for each in new if is_authentic_ledger_record(each, stored.tags[each], keyring, ledger.retired_key_ids)
             )
-            ledger = merge_ledgers(ledger, Ledger(records=authentic), now)
+            ledger = merge_ledgers(ledger, Ledger(records=authentic))
         if keyring is not None and keyring.environment == environment:
             # The sealed copy can be newer than the file of the ledger.
             known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired_key_ids
-            ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known), now)
+            ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known))
         self._set_if_changed(ledger)
         node.view.update_enrolled()
 
@@ -115,7 +113,7 @@ class LedgerStore:
         now = node.clock.now().utc
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
         records = tuple(each for each in stored.tags if node.keyring is None or each in node.ledger.records)
-        seen = merge_ledgers(before, Ledger(records=records), now) if before.environment == environment.id else Ledger()
+        seen = merge_ledgers(before, Ledger(records=records)) if before.environment == environment.id else Ledger()
         lost, undoes_rotation = find_rollback_losses(seen, stored.ledger, environment.current_key_id, now)
         return Rollback(
             lost,

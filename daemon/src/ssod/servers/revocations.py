@@ -1,7 +1,7 @@
 """Shows and changes the list of revoked certificates. All servers refuse the certificates on this list."""
 
 import re
-from datetime import UTC, datetime
+from datetime import UTC
 
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.common.ports import Call
@@ -27,7 +27,7 @@ class RevocationService(ServiceBase):
         """Revoke a certificate. Raises InvalidValue, and LastCertificateOfServer if an enrolled server has no other one."""
         permit = self._authorizer.authorize(call, "manage servers", audit="later")
         now = self._node.clock.now().utc
-        checked = _validate_revocable_certificate(certificate, now)
+        checked = _validate_revocable_certificate(certificate)
         permit.audit("revoke certificate", f"{checked.name} {checked.key}")
         await self._executor(self._repository.revoke, checked, now)
         await self._node_sync.sync_and_wait()
@@ -51,13 +51,11 @@ class RevocationService(ServiceBase):
         await self._authorizer.reload([])
 
 
-def _validate_revocable_certificate(certificate: Certificate, now: datetime) -> Certificate:
+def _validate_revocable_certificate(certificate: Certificate) -> Certificate:
     if not re.fullmatch("[0-9a-f]{64}", certificate.key):
         raise InvalidValue("the key is not the SHA-256 of a public key in hex", next_step="use `ssoctl servers revoke FILE`")
     try:
         expires_at = certificate.expires_at.astimezone(UTC)
     except OverflowError:
         raise InvalidValue("the expiry time is out of range", next_step="give the time that the certificate names") from None
-    if expires_at <= now:
-        raise InvalidValue("the certificate has expired", next_step="nothing needs to be done: TLS refuses it by itself")
     return certificate._replace(name=require_valid_name("certificate", certificate.name), expires_at=expires_at)

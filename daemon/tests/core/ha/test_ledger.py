@@ -10,7 +10,6 @@ from hypothesis import strategies as st
 from keys import counting_random, make_keyring, secret
 
 from ssod.core.ha.ledger import (
-    EXPIRED_REVOCATION_RETENTION,
     LEDGER_KIND_CANCEL_PRUNE,
     LEDGER_KIND_PRUNE,
     Ledger,
@@ -47,15 +46,15 @@ LEDGERS = st.builds(
 
 @given(LEDGERS, LEDGERS, LEDGERS)
 def test_order_of_merges_does_not_matter(one: Ledger, two: Ledger, three: Ledger) -> None:
-    merged = merge_ledgers(merge_ledgers(one, two, NOW), three, NOW)
-    assert merged == merge_ledgers(three, merge_ledgers(two, one, NOW), NOW) == merge_ledgers(merged, two, NOW)
+    merged = merge_ledgers(merge_ledgers(one, two), three)
+    assert merged == merge_ledgers(three, merge_ledgers(two, one)) == merge_ledgers(merged, two)
     assert merged.retired_key_ids == one.retired_key_ids | two.retired_key_ids | three.retired_key_ids
     assert merged.epoch == max(one.epoch, two.epoch, three.epoch)
 
 
 def test_cancellation_does_not_apply_to_a_later_decision() -> None:
     revoked_again = LedgerRevocation("s1", REVOKED.key, "1f", REVOKED.expires_at, NOW + timedelta(microseconds=1))
-    assert Ledger(revocations=(REVOKED, revoked_again), records=(cancel_revocation_record(REVOKED),)).active_revocations(NOW) == [
+    assert Ledger(revocations=(REVOKED, revoked_again), records=(cancel_revocation_record(REVOKED),)).active_revocations == [
         revoked_again
     ]
     cancelled = (RECORD, LedgerRecord(LEDGER_KIND_CANCEL_PRUNE, RECORD.subject, RECORD.at))
@@ -63,11 +62,9 @@ def test_cancellation_does_not_apply_to_a_later_decision() -> None:
     assert Ledger(records=(*cancelled, LedgerRecord(LEDGER_KIND_PRUNE, RECORD.subject, "later"))).pruned_key_ids == {KEY}
 
 
-def test_revocation_ends_with_its_certificate_and_is_forgotten_later() -> None:
-    ledger = Ledger(revocations=(REVOKED,))
-    assert ledger.active_revocations(REVOKED.expires_at) == []
-    assert merge_ledgers(ledger, Ledger(), REVOKED.expires_at).revocations == (REVOKED,)
-    assert merge_ledgers(ledger, Ledger(), REVOKED.expires_at + EXPIRED_REVOCATION_RETENTION).revocations == ()
+def test_revocation_outlasts_its_certificate() -> None:
+    expired = LedgerRevocation("s1", REVOKED.key, "1f", NOW - timedelta(days=4000), NOW - timedelta(days=4001))
+    assert merge_ledgers(Ledger(), Ledger(revocations=(expired,))).active_revocations == [expired]
 
 
 def test_tag_has_the_specified_format() -> None:

@@ -5,7 +5,7 @@ A ledger only grows. So the ledgers of the database and of all servers can be me
 
 import hashlib
 from collections.abc import Iterable
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from functools import cached_property
 from typing import Annotated, Final
 
@@ -21,9 +21,6 @@ LEDGER_KIND_PRUNE: Final = "prune"
 LEDGER_KIND_CANCEL_PRUNE: Final = "cancel prune"
 LEDGER_KIND_CANCEL_REVOCATION: Final = "cancel revocation"
 LEDGER_KIND_REMOVE_SERVER: Final = "remove server"
-
-# A revocation stays this long after its certificate has expired, in case this host's clock is ahead.
-EXPIRED_REVOCATION_RETENTION: Final = timedelta(days=30)
 
 KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
 AwareDatetime = Annotated[datetime, msgspec.Meta(tz=True)]
@@ -105,10 +102,11 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
         rights = (self.withdrawals, self.repairs, self.has_checked_rights)
         return hashlib.sha256(msgspec.json.encode((content, rights), order="deterministic")).hexdigest()
 
-    def active_revocations(self, now: datetime) -> list[LedgerRevocation]:
-        """The revocations that are neither cancelled nor expired."""
+    @property
+    def active_revocations(self) -> list[LedgerRevocation]:
+        """The revocations that nobody has cancelled. They do not expire, because a later certificate may have the same key."""
         records = set(self.records)
-        return [each for each in self.revocations if each.expires_at > now and cancel_revocation_record(each) not in records]
+        return [each for each in self.revocations if cancel_revocation_record(each) not in records]
 
     def has_removed_server(self, server: str, enrolled_at: datetime | None) -> bool:
         return enrolled_at is not None and server_removal_record(server, enrolled_at) in self.records
@@ -132,21 +130,18 @@ def server_removal_record(server: str, enrolled_at: datetime) -> LedgerRecord:
     return LedgerRecord(LEDGER_KIND_REMOVE_SERVER, server, format_ledger_time(enrolled_at))
 
 
-def merge_ledgers(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
+def merge_ledgers(ours: Ledger, theirs: Ledger) -> Ledger:
     """Everything that is in one of two ledgers of the same environment."""
     secrets: dict[str, LedgerSecret] = {}
     for each in (*ours.secrets, *theirs.secrets):
         secrets[each.key_id] = _merge_ledger_secret(secrets.get(each.key_id, each), each)
-    revocations = {
-        each for each in (*ours.revocations, *theirs.revocations) if each.expires_at > now - EXPIRED_REVOCATION_RETENTION
-    }
     newer = theirs if theirs.epoch > ours.epoch else ours
     return Ledger(
         ours.environment,
         newer.epoch,
         newer.master,
         tuple(secrets[key_id] for key_id in sorted(secrets)),
-        tuple(sorted(revocations)),
+        tuple(sorted({*ours.revocations, *theirs.revocations})),
         tuple(sorted({*ours.records, *theirs.records})),
         merge_withdrawals(ours.withdrawals, theirs.withdrawals),
         max(ours.repairs, theirs.repairs),

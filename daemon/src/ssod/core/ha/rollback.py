@@ -20,7 +20,7 @@ HINT_REPAIR_DATABASE = "run `ssoctl database repair` on the master, or promote_m
 HINT_ENROL_AGAIN = "the database has lost this server too: run `ssoctl servers enrol` for it, and then `ssoctl database repair`"
 HINT_FIND_MISSING_SECRET = "start a server that has the secret, or restore a backup that has it (docs/runbooks/rolled-back.md)"  # noqa: S105  advice
 
-# The database deletes the revocation of an expired certificate. Its clock may be ahead of this host's by this much.
+# Earlier versions delete the row of an expired certificate, which is no rollback. The database's clock may be ahead by this much.
 MAX_DATABASE_CLOCK_LEAD = timedelta(hours=1)
 # A sentence names at most this many losses.
 MAX_LISTED_ROLLBACK_LOSSES = 5
@@ -135,7 +135,7 @@ def _iter_rollback_losses(local: Ledger, stored: Ledger, now: datetime, *, undoe
     if undoes_rotation and not undone:  # two histories have each retired the other's secret, so only a rotation helps
         yield RollbackLoss("the retirement of its current secret", b"")
     still_revoked = {each.key for each in stored.revocations}
-    revoked = local.active_revocations(now + MAX_DATABASE_CLOCK_LEAD)
+    revoked = [each for each in local.active_revocations if each.expires_at > now + MAX_DATABASE_CLOCK_LEAD]
     yield from (RollbackLoss(f"the revocation of {each.name}") for each in revoked if each.key not in still_revoked)
     for each in sorted(set(local.records) - set(stored.records)):
         yield RollbackLoss(_LEDGER_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
