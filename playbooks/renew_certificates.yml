@@ -1,7 +1,6 @@
 ---
-# ansible-playbook holdfast.sso.renew_certificates -i INVENTORY [-e sso_certificate_renew_days=DAYS]
-# Renews certificates that expire in less than DAYS days (default: 30). To renew all certificates, give more days than they are valid for.
-# Nothing is restarted.
+# ansible-playbook holdfast.sso.renew_certificates -i INVENTORY
+# Gives each host the certificate that site.yml would give it, and does nothing else. Nothing is restarted.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:

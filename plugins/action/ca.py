@@ -10,9 +10,11 @@ from __future__ import annotations
 
 import datetime
 import os
+import pathlib
+import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
@@ -45,7 +47,7 @@ class ActionModule(ControlNodeAction):
     SPEC_RULES = {
         "required_if": [
             ("act", "make", ("environment", "days")),
-            ("act", "issue", ("host", "names", "days", "renew_days", "found_in", "trusted")),
+            ("act", "issue", ("host", "names", "renew_days", "found_in", "trusted")),
             ("act", "revoke", ("revoked",)),
         ]
     }
@@ -96,7 +98,10 @@ class ActionModule(ControlNodeAction):
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
         is_due = is_due and not keeps_certificate
         if is_due and request and not self._task.check_mode:
-            current = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
+            issued = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
+            _refuse_revoked_key(files, stem, issued, current, f"{directory}/server.key on {options['host']}")
+            _record_issued(files, stem, issued)
+            current = issued
         certificate = ca.certificate_to_pem(current) if current else ""
         install = _files_to_install(before, {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]})
         is_complete = not (is_due or install)
@@ -106,9 +111,13 @@ class ActionModule(ControlNodeAction):
         return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": [warning]} if warning else {})}
 
     def _revoke(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
-        """Add certificates to the list of revoked ones."""
+        """Add certificates to the list of revoked ones, and all others that were issued for their keys."""
         path = f"{stem}.crl"
-        revoked = [ca.Revocation(int(each["serial"], 16), _parse_ssod_time(each["revoked_at"])) for each in options["revoked"]]
+        revoked = [
+            ca.Revocation(serial, _parse_ssod_time(each["revoked_at"]))
+            for each in options["revoked"]
+            for serial in sorted({int(each["serial"], 16), *_issued_serials(stem, each.get("key", ""))})
+        ]
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
         authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
@@ -116,6 +125,31 @@ class ActionModule(ControlNodeAction):
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
+
+
+def _issued_directory(stem: str) -> pathlib.Path:
+    """Has a copy of each certificate that a host got, because the SSO database knows only those that an ssod has used. Each has its own
+    file, so that parallel tasks and control nodes do not conflict.
+    """
+    return pathlib.Path(stem).with_name("issued")
+
+
+def _record_issued(files: ControlNodeFiles, stem: str, certificate: t.Any) -> None:
+    path = _issued_directory(stem) / f"{certificate_key_hash(certificate)}-{certificate.serial_number:x}.pem"
+    files.write_public(str(path), ca.certificate_to_pem(certificate).encode())
+
+
+def _issued_serials(stem: str, key: str) -> set[int]:
+    found = (re.fullmatch(rf"{re.escape(key)}-([0-9a-f]+)\.pem", path.name) for path in _issued_directory(stem).glob("*.pem"))
+    return {int(match[1], 16) for match in found if match}
+
+
+def _refuse_revoked_key(files: ControlNodeFiles, stem: str, new: t.Any, current: t.Any, key_file: str) -> None:
+    """PostgreSQL would accept a new certificate for a revoked key, because its list has only the earlier serial numbers."""
+    key = certificate_key_hash(new)
+    serials = _issued_serials(stem, key) | ({current.serial_number} if current and certificate_key_hash(current) == key else set())
+    if os.path.exists(f"{stem}.crl") and serials & ca.revoked_serials(files.read(f"{stem}.crl")):
+        raise ca.CaError(f"the key {key_file} was revoked with its server: take the host out of the inventory, or delete the key and run add_server.yml")
 
 
 def _files_to_install(before: t.Mapping[str, ownership.HostFile], contents: t.Mapping[str, str]) -> list[dict[str, str]]:

@@ -33,7 +33,7 @@ class ActionModule(ControlNodeAction):
         "pki_dir": {"type": "path", "required": True},
         "issuer": {"type": "str", "default": "ca"},
         "authorities": {"type": "list", "elements": "str", "default": ["ca"]},
-        "days": {"type": "int", "required": True},
+        "days": {"type": "int"},
         "renew_days": {"type": "int", "required": True},
     }
 

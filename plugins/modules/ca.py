@@ -39,7 +39,9 @@ options:
     description: The environment's name. It becomes part of the CA's name. Required with O(act=make).
     type: str
   days:
-    description: Days for which the CA or the certificate is valid. A certificate never outlives its CA.
+    description:
+      - Days for which the CA or the certificate is valid. A certificate never outlives its CA.
+      - Without it, O(act=issue) issues a certificate that lasts as long as the CA, and replaces a shorter one.
     type: int
   replace_expired:
     description: Whether to make a new CA if the existing one has expired.
@@ -76,7 +78,7 @@ options:
     description: The CAs that the host must trust, as PEM.
     type: str
   revoked:
-    description: Certificates to revoke, each with C(serial), in hexadecimal, and C(revoked_at).
+    description: Certificates to revoke, each with C(serial), in hexadecimal, and C(revoked_at). With C(key), also all that were issued for this key.
     type: list
     elements: dict
 extends_documentation_fragment:

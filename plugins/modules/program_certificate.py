@@ -53,9 +53,8 @@ options:
     elements: str
     default: [ca]
   days:
-    description: Days for which the certificate is valid. It never outlives its CA.
+    description: Days for which the certificate is valid. It never outlives its CA. By default, it lasts as long as the CA.
     type: int
-    required: true
   renew_days:
     description: A certificate with less than this many days left is replaced.
     type: int

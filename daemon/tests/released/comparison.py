@@ -15,7 +15,10 @@ RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/ssod.jso
 
 # Released interfaces that today's code must not offer, in the form that `broken` uses, with the reason why keeping them would be
 # wrong.
-WITHDRAWN: dict[str, str] = {}
+WITHDRAWN: dict[str, str] = {
+    f"{place}: sso_certificate_days defaults to 397: is gone": "an environment in which nobody ran a playbook stopped on day 397"
+    for place in ("role pki", "role pki ca", "role pki control_node", "role pki main", "role pki program")
+}
 
 _NEEDS, _OR = "needs ", " or "
 _NULL = "a caller that expects null for "

@@ -19,6 +19,7 @@ def test_healthy_environment_has_the_rules_and_no_alert(prometheus: Prometheus) 
 def test_prometheus_gets_a_new_certificate_with_the_servers(env: Environment, prometheus: Prometheus) -> None:
     host, serial = env.host(prometheus.host), "openssl x509 -noout -serial -in /etc/prometheus/holdfast/tls/server.pem"
     before = host.check_output(serial)
-    env.run_playbook("renew_certificates", "-e", "sso_certificate_renew_days=398")
+    env.run_playbook("renew_certificates", "-e", "sso_certificate_days=397")
     assert host.check_output(serial) != before
     prometheus.first_true(f"{UP} == {len(env.servers)}", after=time.time() + 2 * SCRAPE_SECONDS)
+    env.run_playbook("renew_certificates")  # back to the inventory's validity

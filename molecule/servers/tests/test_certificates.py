@@ -35,9 +35,24 @@ def test_second_control_node_renews_with_files_from_ansible_vault(env: Environme
         assert process.wait() == 0
     before = serials(env)
     folders = ["-e", f"sso_pki_dir={folder}/pki", "-e", f"sso_backup_dir={folder}/backup"]
-    env.run_playbook("renew_certificates", "-e", "sso_certificate_renew_days=398", *folders, *vault)
+    env.run_playbook("renew_certificates", "-e", "sso_certificate_days=397", *folders, *vault)
     assert serials(env) & before == set()
     env.wait_until_healthy()
+
+
+def expiries(env: Environment) -> dict[str, str]:
+    files = [*((host, "/etc/ssod/tls/server.pem") for host in env.servers), ("m1", "/etc/postgresql/tls/server.pem"), ("m1", "/etc/ssod/tls/ca.pem")]
+    return {f"{host}:{path}": env.ssh(host, f"openssl x509 -noout -enddate -in {path}") for host, path in files}
+
+
+def test_site_replaces_short_certificates_by_ones_that_last_as_long_as_the_ca(env: Environment) -> None:
+    env.run_playbook("renew_certificates", "-e", "sso_certificate_days=397")
+    assert list(expiries(env).values()).count(expiries(env)["m1:/etc/ssod/tls/ca.pem"]) == 1
+    keys = {env.server(host)["certificate"]["key"] for host in env.servers}
+    env.run_playbook("site")
+    assert len(set(expiries(env).values())) == 1, expiries(env)
+    assert {env.server(host)["certificate"]["key"] for host in env.servers} == keys
+    assert env.run_playbook("site").changes == []
 
 
 def test_certificates_that_are_valid_for_long_are_not_renewed(env: Environment) -> None:

@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import datetime
+import hashlib
 import re
 import typing as t
 
@@ -46,6 +47,11 @@ def certificate_valid_from(certificate: x509.Certificate) -> datetime.datetime:
 def public_key_der(key: t.Any) -> bytes:
     """A public key as DER, for comparisons."""
     return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+
+def certificate_key_hash(certificate: x509.Certificate) -> str:
+    """The SHA-256 of the public key in hex, by which ssod knows and revokes a certificate."""
+    return hashlib.sha256(public_key_der(certificate.public_key())).hexdigest()
 
 
 def common_name(name: x509.Name) -> str:

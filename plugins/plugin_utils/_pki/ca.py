@@ -39,6 +39,8 @@ except ImportError:  # ControlNodeAction reports the missing package
 # The validity of a certificate begins this long before it is issued. The clock of a host may be behind ours, by an hour or more if its time
 # zone is wrong. The host would then refuse a certificate that is valid only from now on.
 CERTIFICATE_BACKDATING = datetime.timedelta(days=1)
+# If certificates last as long as their CA, playbooks warn this many days before it ends. rotate_ca.yml is due by then (sso_ca_renew_days).
+CA_WARNING_DAYS = 397
 MAX_COMMON_NAME_BYTES = 64  # bytes, by RFC 5280
 MIN_RSA_KEY_BITS = 2048  # bits; OpenSSL on Debian refuses shorter ones
 # The organizational unit by which ssod recognizes other servers (SSOD_MARK in its core/crypto/x509.py).
@@ -102,11 +104,11 @@ class CertificateAuthority:
 
 @dataclasses.dataclass(frozen=True)
 class CertificateSpec:
-    """The content and the validity of a certificate for a host or a program."""
+    """The content and the validity of a certificate for a host or a program. Without `days`, it lasts as long as its CA."""
 
     name: str
     names: t.Sequence[x509.GeneralName]
-    days: int
+    days: int | None
     usages: t.Sequence[x509.ObjectIdentifier] = dataclasses.field(default_factory=_host_key_usages)
     for_ssod: bool = False
 
@@ -266,9 +268,10 @@ def _load_csr(request: bytes) -> x509.CertificateSigningRequest:
         raise CaError("the signing request is not in PEM, which begins with -----BEGIN CERTIFICATE REQUEST-----") from None
 
 
-def _expiry_capped_by_ca(authority: x509.Certificate, days: int, now: datetime.datetime) -> datetime.datetime:
+def _expiry_capped_by_ca(authority: x509.Certificate, days: int | None, now: datetime.datetime) -> datetime.datetime:
     """When a certificate that is issued now expires: never later than its CA."""
-    return min(now + datetime.timedelta(days=days), certificate_expiry(authority))
+    end = certificate_expiry(authority)
+    return end if days is None else min(now + datetime.timedelta(days=days), end)
 
 
 def certificate_needs_renewal(
@@ -284,10 +287,17 @@ def certificate_needs_renewal(
     alternatives, usages = find_x509_extension(current, x509.SubjectAlternativeName), find_x509_extension(current, x509.ExtendedKeyUsage)
     if public_key_der(current.public_key()) != public_key_der(_requested_public_key(request)) or list(alternatives or []) != list(spec.names):
         return True
-    end, authority_end = certificate_expiry(current), certificate_expiry(authority)
-    outlives_its_ca = now < authority_end < end
-    is_old = end < now + datetime.timedelta(days=renew_days) and end < authority_end
-    return set(usages or []) != set(spec.usages) or outlives_its_ca or is_old
+    return set(usages or []) != set(spec.usages) or _needs_other_expiry(certificate_expiry(current), certificate_expiry(authority), spec.days, renew_days, now)
+
+
+def _needs_other_expiry(end: datetime.datetime, authority_end: datetime.datetime, days: int | None, renew_days: int, now: datetime.datetime) -> bool:
+    if now < authority_end < end:
+        return True
+    if days is None:
+        return end < authority_end
+    # The clock of the control node that has issued the certificate may be ahead of ours.
+    is_too_long = end > now + datetime.timedelta(days=days) + CERTIFICATE_BACKDATING
+    return is_too_long or end < min(now + datetime.timedelta(days=renew_days), authority_end)
 
 
 def is_ca_expired(certificate: bytes, now: datetime.datetime) -> bool:
@@ -295,10 +305,10 @@ def is_ca_expired(certificate: bytes, now: datetime.datetime) -> bool:
     return certificate_expiry(x509.load_pem_x509_certificate(certificate)) <= now
 
 
-def ca_expiry_warning(authority: x509.Certificate, days: int, now: datetime.datetime) -> str | None:
-    """A warning if a CA expires earlier than a certificate that it would issue now."""
+def ca_expiry_warning(authority: x509.Certificate, days: int | None, now: datetime.datetime) -> str | None:
+    """A warning if a CA expires within `days`, the validity of its certificates. If they last as long as the CA, within CA_WARNING_DAYS."""
     end = certificate_expiry(authority)
-    if end >= now + datetime.timedelta(days=days):
+    if end >= now + datetime.timedelta(days=days or CA_WARNING_DAYS):
         return None
     name, days_left = common_name(authority.subject), (end - now).days
     if end <= now:
@@ -310,6 +320,11 @@ def ca_expiry_warning(authority: x509.Certificate, days: int, now: datetime.date
         f"the CA {name} expires on {end:%Y-%m-%d}, in {days_left} days, and every certificate with it. "
         "Replace it before then: ansible-playbook holdfast.sso.rotate_ca -e sso_ca_rotate=now"
     )
+
+
+def revoked_serials(crl: bytes) -> set[int]:
+    """The serial numbers in a list of revoked certificates."""
+    return {entry.serial_number for entry in x509.load_pem_x509_crl(crl)}
 
 
 def update_crl(authority: CertificateAuthority, before: bytes | None, revoked: t.Iterable[Revocation], now: datetime.datetime) -> bytes | None:

@@ -9,11 +9,10 @@
 from __future__ import annotations
 
 import dataclasses
-import hashlib
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates, public_key_der
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca import has_ssod_mark
 
 HEADER = "# The SHA-256 of each public key that ssod uses in this environment. Ansible writes this file.\n"
@@ -50,18 +49,14 @@ def _keys_of(name: str, certificate: t.Any, lists: t.Mapping[str, t.Sequence[tup
     own, others = ([key for lines in source for key, owner in lines if owner == name] for source in ([lists[name]], lists.values()))
     if certificate is None:  # some lists may be old, and nothing says which
         return list(dict.fromkeys(others))
-    return list(dict.fromkeys([_key_hash(certificate), *(own or others)]))[:2]
+    return list(dict.fromkeys([certificate_key_hash(certificate), *(own or others)]))[:2]
 
 
 def _shared_key_errors(certificates: t.Mapping[str, t.Any], services: t.Mapping[str, str]) -> t.Iterator[str]:
-    owners = {_key_hash(certificate): name for name, certificate in certificates.items()}
+    owners = {certificate_key_hash(certificate): name for name, certificate in certificates.items()}
     for host, text in services.items():
-        for name in sorted({owners[key] for key in map(_key_hash, load_certificates(text.encode())) if key in owners}):
+        for name in sorted({owners[key] for key in map(certificate_key_hash, load_certificates(text.encode())) if key in owners}):
             yield (
                 f"PostgreSQL or Prometheus on {host} has the private key of ssod on {name}, and could get the master secret: "
                 f"give ssod on {name} a certificate with a new key, in sso_certificate_file and sso_certificate_key_file"
             )
-
-
-def _key_hash(certificate: t.Any) -> str:
-    return hashlib.sha256(public_key_der(certificate.public_key())).hexdigest()

@@ -9,7 +9,6 @@ sso_environment_is_new: false
 sso_ca_days: 3650
 sso_ca_key_is_lost: false
 sso_certificate_source: environment_ca
-sso_certificate_days: 397
 sso_certificate_renew_days: 30
 sso_certificate_names: []
 sso_certificate_takes_crl: false

@@ -43,11 +43,10 @@ argument_specs:
         choices: [environment_ca, files]
         default: environment_ca
       sso_certificate_days:
-        description: Days for which a host's certificate is valid. It never outlives its CA.
+        description: Days for which the certificate of a host or a program is valid. It never outlives its CA. By default, it lasts as long as the CA.
         type: int
-        default: 397
       sso_certificate_renew_days:
-        description: A certificate with less than this many days left is renewed.
+        description: With O(sso_certificate_days), a certificate with less than this many days left is renewed.
         type: int
         default: 30
       sso_certificate_names:

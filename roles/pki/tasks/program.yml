@@ -17,7 +17,7 @@
     pki_dir: "{{ _sso_pki_dir }}"
     issuer: "{{ _sso_ca_issuer }}"
     authorities: "{{ _sso_ca_trusted }}"
-    days: "{{ sso_certificate_days }}"
+    days: "{{ sso_certificate_days | default(omit, true) }}"
     renew_days: "{{ sso_certificate_renew_days }}"
   register: __sso_program
 
@@ -29,5 +29,6 @@
     _sso_program_after: >-
       {{ (['client.key is encrypted. To read it: ansible-vault decrypt --output - ' ~ __sso_program.files[0]] if __sso_program.encrypted else [])
          + ['next: give the program access to an application, on any SSO server: ssoctl application users APP --add ' ~ __sso_program.principal,
-            'later: run this again in the last ' ~ sso_certificate_renew_days | int ~ ' days of the certificate, to renew it'] }}
+            'later: run this again in the last ' ~ sso_certificate_renew_days | int ~ ' days of the certificate, to renew it'
+            if sso_certificate_days | default(0, true) else 'later: run this again when you replace the CA'] }}
   when: not ansible_check_mode

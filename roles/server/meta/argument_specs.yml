@@ -356,9 +356,7 @@ argument_specs:
         description: C(now) replaces the CA even if it does not expire soon.
         type: str
       sso_ca_renew_days:
-        description:
-          - A CA with less than this many days left is replaced. The number is higher than the days for which a certificate is valid, so
-            that no certificate outlives its CA.
+        description: C(rotate_ca.yml) replaces a CA with less than this many days left.
         type: int
         default: 400
       sso_ca_drop:

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 import datetime
 import pathlib
+import shutil
 import types
 import typing as t
 
+import pytest
 from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -22,10 +25,14 @@ NOW = datetime.datetime.now(datetime.UTC)
 
 
 class DirectoryFiles:
-    """The files of the control node, read from a directory."""
+    """The files of the control node, in a directory."""
 
     def read(self, path: str) -> bytes:
         return pathlib.Path(path).read_bytes()
+
+    def write_public(self, path: str, content: bytes) -> None:
+        pathlib.Path(path).parent.mkdir(exist_ok=True)
+        pathlib.Path(path).write_bytes(content)
 
 
 def signing_request(private: bytes | None = None) -> str:
@@ -100,3 +107,25 @@ def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
     (tmp_path / "ca.key").write_bytes(key)
     predicted = issue(tmp_path, "", check=True)
     assert (predicted["changed"], predicted["certificate"]) == (True, "")
+    assert not (tmp_path / "issued").exists()
+
+
+def test_revocation_covers_every_certificate_of_the_key(tmp_path: pathlib.Path) -> None:
+    """The SSO database knows only the short certificate, because ssod was down when its host got the long one."""
+    key, request = ca.generate_private_key_pem(), signing_request()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(key)
+    results = [issue(tmp_path, "", request=request), issue(tmp_path, "", request=request, days=None), issue(tmp_path, "")]
+    short, long, _other_key = (x509.load_pem_x509_certificate(each["certificate"].encode()) for each in results)
+    action = ActionModule.__new__(ActionModule)
+    action._task = types.SimpleNamespace(check_mode=False)
+    options = {"revoked": [{"key": certificate_key_hash(short), "serial": f"{short.serial_number:x}", "revoked_at": "2026-11-29T13:00:00Z"}]}
+    assert [action._revoke(options, DirectoryFiles(), str(tmp_path / "ca"))["changed"] for _run in range(2)] == [True, False]  # type: ignore[arg-type]
+    assert ca.revoked_serials((tmp_path / "ca.crl").read_bytes()) == {short.serial_number, long.serial_number}
+    with pytest.raises(ca.CaError, match=r"server\.key on s1 was revoked"):
+        issue(tmp_path, "", request=request)
+    shutil.rmtree(tmp_path / "issued")  # an earlier version kept no copies
+    host_files = f"== 644 root root /etc/ssod/tls/server.pem\n{results[0]['certificate']}"
+    with pytest.raises(ca.CaError, match="was revoked"):
+        issue(tmp_path, host_files, request=request, days=None)
+    assert issue(tmp_path, host_files)["changed"]

@@ -37,7 +37,7 @@ def signing_request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
     return builder.sign(key or ec.generate_private_key(ec.SECP256R1()), hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
-def certificate_spec(days: int = 397, *names: str) -> ca.CertificateSpec:
+def certificate_spec(days: int | None = 397, *names: str) -> ca.CertificateSpec:
     return ca.CertificateSpec("m1", ca.subject_alternative_names(["DNS:m1", *names]), days)
 
 
@@ -119,6 +119,23 @@ def test_certificate_that_expires_with_its_ca_is_not_renewed() -> None:
     issued = ca.issue_certificate(issuer, csr, certificate_spec(), NOW)
     for later in (0, 10, 21):  # also when both have expired, because then only a new CA helps
         assert not ca.certificate_needs_renewal(issued, issuer.certificate, csr, certificate_spec(), 30, NOW + later * DAY)
+
+
+@pytest.mark.parametrize(("before", "after"), [(397, None), (None, 397), (397, 90)])
+def test_other_validity_replaces_a_certificate_once(before: int | None, after: int | None) -> None:
+    issuer, csr = make_ca(), signing_request()
+    old, new = (ca.issue_certificate(issuer, csr, certificate_spec(days), NOW) for days in (before, after))
+    assert certificate_expiry(new) == (NOW + after * DAY if after else issuer.expires_at)
+    for now in (NOW - DAY / 2, NOW, NOW + DAY):
+        assert [ca.certificate_needs_renewal(each, issuer.certificate, csr, certificate_spec(after), 30, now) for each in (old, new)] == [True, False]
+
+
+@pytest.mark.parametrize(("days_left", "warns"), [(3650, False), (397, False), (396, True), (10, True), (-1, True)])
+def test_certificate_for_the_life_of_its_ca_is_kept_while_the_ca_is_warned_of(days_left: int, warns: bool) -> None:
+    issuer, csr = make_ca(), signing_request()
+    issued, now = ca.issue_certificate(issuer, csr, certificate_spec(None), NOW), issuer.expires_at - days_left * DAY
+    assert not ca.certificate_needs_renewal(issued, issuer.certificate, csr, certificate_spec(None), 30, now)
+    assert (ca.ca_expiry_warning(issuer.certificate, None, now) is not None) == warns
 
 
 def test_a_certificate_that_outlives_its_ca_is_replaced() -> None:
