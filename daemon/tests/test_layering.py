@@ -37,6 +37,7 @@ PACKAGES = [
     "secret",
     "rotation",
     "recovery",
+    "snapshots",
     "failover",
     "status",
     "alerts",

@@ -6,7 +6,7 @@ SsodError
 │   ├── StaleMasterSecret           the master secret has changed meanwhile
 │   ├── VersionConflict             somebody else wrote first
 │   ├── MasterSecretExists / NoMasterSecret
-│   ├── NotMaster
+│   ├── NotMaster, SnapshotsOff
 │   ├── ActivationRefused           lists every failed condition
 │   ├── RotationRefused             lists every failed condition
 │   ├── RestoreRefused              lists every failed condition
@@ -35,6 +35,7 @@ SsodError
 │   ├── MasterLost, NoKeyring, NotBackedUp
 │   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed
 │   ├── ServerBusy                  too many large requests at the moment
+│   ├── SnapshotFailed              a snapshot could not be made, copied or fetched
 │   └── AuditUnavailable
 ├── DatabaseSchemaRefused           the database's schema does not fit this version; not an answer of the API
 └── ConfigurationRefused            the configuration is not valid; not an answer of the API
@@ -102,6 +103,11 @@ class NoMasterSecret(Refused):
 
 class NotMaster(Refused):
     problem, title = "not-master", "this server is not the active master"
+
+
+class SnapshotsOff(Refused):
+    problem, title = "snapshots-off", "snapshots are switched off"
+    default_next_step = "run site.yml with sso_snapshots: true"
 
 
 class ActivationRefused(Refused):
@@ -362,6 +368,10 @@ class MastershipUnconfirmed(Unavailable):
 
 class ServerBusy(Unavailable):
     problem, title = "too-busy", "this server is being sent too much at once"
+
+
+class SnapshotFailed(Unavailable):
+    problem, title = "snapshot-failed", "the snapshot could not be made or copied"
 
 
 class AuditUnavailable(Unavailable):

@@ -277,6 +277,13 @@ class LedgerBody(RequestBody):
     call_back: bool
 
 
+class SnapshotPartBody(RequestBody):
+    name: str
+    sha256: str
+    offset: int
+    content: Bytes
+
+
 class NoticeBody(RequestBody):
     master: str
     epoch: int

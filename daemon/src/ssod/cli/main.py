@@ -41,6 +41,7 @@ COMMANDS_BY_HELP_PANEL = {
     "The master secret": {
         "secret": ("secret.secret", "app"),
         "backup": ("secret.backup", "app"),
+        "snapshot": ("secret.snapshot", "app"),
     },
     "Servers": {
         "master": ("server.master", "app"),

@@ -93,9 +93,18 @@ def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval:
         return (changed_at or 0.0) + SETTLE_SECONDS
     if changed_at is None:
         return last.started + MAX_SNAPSHOT_AGE
-    return max(changed_at + SETTLE_SECONDS, last.started + last.busy / MAX_BUSY_SHARE, 0.0 if is_urgent else last.started + interval)
+    return max(
+        changed_at + SETTLE_SECONDS, last.started + last.busy / MAX_BUSY_SHARE, 0.0 if is_urgent else last.started + interval
+    )
 
 
 def is_overdue(unsaved_seconds: float | None, snapshot_age: float | None, limit: float) -> bool:
     """Whether a place has waited too long, either for a change or for the daily snapshot."""
     return (unsaved_seconds or 0.0) > limit or (snapshot_age or 0.0) > MAX_SNAPSHOT_AGE + limit
+
+
+def format_age(seconds: float) -> str:
+    for unit, length in (("days", 86400), ("h", 3600), ("min", 60)):
+        if seconds >= 2 * length:
+            return f"{seconds // length:.0f} {unit}"
+    return f"{seconds:.0f} s"

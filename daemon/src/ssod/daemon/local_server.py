@@ -67,7 +67,7 @@ class LocalServer:
         )
         worker = ReEncryptionWorkerClient(config.database.url, config.database.password_file)
         host_checks = [certificate.problem_as_tls_server, lambda: ssod_certificates.own_problem(certificate.identity)]
-        self.services = Services(self.context, worker, host_checks, certificate.expires_timestamp)
+        self.services = Services(self.context, config, worker, host_checks, certificate.expires_timestamp)
 
 
 def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:

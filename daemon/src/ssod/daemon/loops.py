@@ -38,11 +38,13 @@ SEALED_COPY_CHECK_INTERVAL = 15.0
 MEMORY_CHECK_INTERVAL = 5.0
 # Seconds between two searches for rows that no server has signed.
 RIGHTS_CHECK_INTERVAL = 15.0
+# Seconds between two reads of what the places for snapshots have saved. Each request for the status also reads this.
+SNAPSHOT_STATUS_INTERVAL = 15.0
 
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
     ha, auto_takeover, rights = server.context.ha, server.services.auto_takeover, server.services.rights_monitor
-    expiry = server.services.history_expiry
+    expiry, snapshots = server.services.history_expiry, server.services.snapshots
 
     async def checkpoint_audit_log() -> None:
         await resources.checkpoint_audit_log()
@@ -62,6 +64,8 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
     yield repeat_every(RIGHTS_CHECK_INTERVAL, rights.check_in_background)
     yield repeat_every(lambda: expiry.pause, expiry.expire_batch)
+    yield repeat_forever(snapshots.run)
+    yield repeat_every(SNAPSHOT_STATUS_INTERVAL, snapshots.monitor.try_refresh)
     yield repeat_forever(rights.handle_news)
     yield repeat_forever(rights.follow_changes)
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)

@@ -53,8 +53,10 @@ class Daemon:
             context.database, context.feed, context.authorizer, resources.listener_executor, resources.environment_changed
         )
         self._keyring_poller = KeyringPoller(context.ha, lambda: random.SystemRandom().uniform(0.9, 1.1))
-        count_event = self._server.services.metrics.count_event_delivery
-        self._alert_monitor = AlertMonitor(config, context.node, context.database, resources.sync_executor, count_event)
+        count_event, snapshots = self._server.services.metrics.count_event_delivery, self._server.services.snapshots.monitor
+        self._alert_monitor = AlertMonitor(
+            config, context.node, context.database, resources.sync_executor, count_event, snapshots.describe_overdue
+        )
         self._tasks: set[asyncio.Task[None]] = set()
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()

@@ -30,6 +30,7 @@ from ssod.rotation.routes import RotationRoutes
 from ssod.secret.routes import SecretRoutes
 from ssod.servers.revocation_routes import RevocationRoutes
 from ssod.servers.routes import ServerRoutes
+from ssod.snapshots.routes import SnapshotRoutes
 from ssod.status.audit_routes import AuditRoutes
 from ssod.status.page import StatusPage
 from ssod.status.page_routes import StatusPageRoutes
@@ -51,7 +52,13 @@ class RouteTables(NamedTuple):
 def create_routes(context: ServiceContext, services: Services, identity: Callable[[], TlsIdentity]) -> RouteTables:
     """`identity` returns this server's present certificate."""
     reporter = StatusReporter(
-        context, services.eligibility, services.pauses, identity, services.auto_takeover.refresh_state, services.rights_monitor
+        context,
+        services.eligibility,
+        services.pauses,
+        identity,
+        services.auto_takeover.refresh_state,
+        services.rights_monitor,
+        services.snapshots.monitor,
     )
     page = StatusPageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [
@@ -69,6 +76,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *ExportRoutes(services.exporter, services.importer).routes(),
         *SecretRoutes(context, services.secret).routes(),
         *RotationRoutes(services.rotation).routes(),
+        *SnapshotRoutes(context, services.snapshots, services.snapshot_receiver).routes(),
         *AuditRoutes(context).routes(),
         *RevocationRoutes(services.revocations).routes(),
         *MasterRoutes(context, services.mastership, services.repair).routes(),

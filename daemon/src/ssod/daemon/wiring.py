@@ -12,6 +12,7 @@ from ssod.applications.configs import ConfigService
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
+from ssod.config import Config
 from ssod.db.environment import EnvironmentRepository
 from ssod.export.export_repository import ExportRepository
 from ssod.export.exporter import StoreExporter
@@ -45,6 +46,8 @@ from ssod.rotation.repository import RotationRepository
 from ssod.rotation.service import ReEncryptor, RotationService
 from ssod.secret.service import SecretService
 from ssod.servers.revocations import RevocationService
+from ssod.snapshots.receiver import create_receiver
+from ssod.snapshots.service import SnapshotService
 from ssod.status.metrics import Metrics
 from ssod.status.peer_status import PeerStatusCollector
 from ssod.unit_credentials.repository import UnitCredentialRepository
@@ -57,6 +60,7 @@ class Services:
     def __init__(
         self,
         context: ServiceContext,
+        config: Config,
         re_encryptor: ReEncryptor,
         host_checks: Sequence[Callable[[], str | None]],
         certificate_expires: Callable[[], float],
@@ -67,7 +71,9 @@ class Services:
         rotation, takeovers = RotationRepository(database), TakeoverRepository(database)
 
         self.re_encryption_counter = ReEncryptionCounter(context, rotation)
-        self.metrics = Metrics(context.node, certificate_expires, self.re_encryption_counter)
+        self.snapshots = SnapshotService(context, config, self.re_encryption_counter)
+        self.snapshot_receiver = create_receiver(config, context.warn)
+        self.metrics = Metrics(context.node, certificate_expires, self.re_encryption_counter, self.snapshots.monitor)
         self.roles = RoleService(access, context.authorizer, context.executor)
         self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
         rights = RightsRepository(database)

@@ -1,5 +1,6 @@
 """Copies an SSO database into a new one, for example from SQLite to PostgreSQL."""
 
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any
 
@@ -11,12 +12,15 @@ from ssod.db.migrations import upgrade_in_transaction
 from ssod.db.schema_version import read_stored_schema_version
 from ssod.errors import DatabaseSchemaRefused, RestoreRefused
 
-COPY_BATCH_ROWS = 100
-COPY_BATCH_BYTES = 32 << 20
+COPY_BATCH_ROWS = 1000
+COPY_BATCH_BYTES = 8 << 20
 
 # First copy the tables to which others refer. `environment` is last, because a trigger changes it when servers are inserted. Leave
-# out `tolerance`, because the migrations fill it.
-TABLES_IN_COPY_ORDER = [table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance)] + [t.environment]
+# out `tolerance`, because the migrations fill it, and `snapshot_place`, because it says nothing about a copy.
+TABLES_IN_COPY_ORDER = [
+    *(table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance, t.snapshot_place)),
+    t.environment,
+]
 
 
 def copy_database(source: Engine, target: Engine) -> None:
@@ -33,14 +37,15 @@ def copy_database(source: Engine, target: Engine) -> None:
         upgrade_in_transaction(new)
         new.execute(delete(t.environment))  # the first migration has created this row
         for table in TABLES_IN_COPY_ORDER:
-            for rows in old.execute(select(table), execution_options={"yield_per": _rows_per_batch(old, table)}).partitions():
+            for rows in read_in_batches(old, table):
                 new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
 
 
-def _rows_per_batch(connection: Connection, table: Table) -> int:
-    """An old version has all values of its entry in one envelope, so it can be very large."""
-    largest = connection.scalar(select(func.max(func.length(table.c.envelope)))) if table is t.old_version else None
-    return max(1, min(COPY_BATCH_ROWS, COPY_BATCH_BYTES // (largest or 1)))
+def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[Row[Any]]]:
+    """All rows of a table, with little memory. Values can be large, and an old version has all values of its entry."""
+    largest = connection.scalar(select(func.max(func.length(table.c.envelope)))) if "envelope" in table.c else None
+    count = max(1, min(COPY_BATCH_ROWS, COPY_BATCH_BYTES // (largest or 1)))
+    return connection.execute(select(table), execution_options={"yield_per": count}).partitions()
 
 
 def _migrate_source_database(source: Engine) -> None:

@@ -13,7 +13,7 @@ from ssod.core.ha.hints import HINT_FIX_DATABASE
 from ssod.core.ha.lease import DaemonInstance
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.connections import DbConnectionRegistry
-from ssod.db.engine import DB_START_TIME_INFO_KEY, skip_connection_ping
+from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
@@ -153,6 +153,16 @@ class Database:
         """
         return self.transaction_on(self._read_engine)
 
+    @contextmanager
+    def consistent_read(self) -> Iterator[Connection]:
+        """A long transaction that sees the data of one moment, and blocks no writer."""
+        is_postgresql = self.dialect_name == "postgresql"
+        options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: True}
+        with self.transaction_on(self.engine.execution_options(**options)) as connection:
+            if is_postgresql:
+                connection.exec_driver_sql(_LONG_READ_SETUP_SQL)
+            yield connection
+
     def fetch_all(self, statement: Select[Any]) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
         connection is lost, the statement is repeated on another connection.
@@ -244,6 +254,8 @@ class Repository:
         self._database = database
 
 
+# Extends the time limits of db/engine.py. None of these commands fixes the moment that the transaction sees.
+_LONG_READ_SETUP_SQL = "SET LOCAL statement_timeout = '10min'; SET LOCAL idle_in_transaction_session_timeout = '10min'; SET LOCAL tcp_user_timeout = '1min'"
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction
 _READ_ONLY_SQLSTATE = "25006"
 # The SQLSTATEs of a failed wait for a lock: lock_not_available, query_canceled (by lock_timeout and statement_timeout),

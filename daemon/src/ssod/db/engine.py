@@ -141,6 +141,8 @@ def _probe_database_port(dialect: Any, _record: object, _arguments: object, para
         raise dialect.loaded_dbapi.OperationalError(f"connection to {host} port {port or 5432} failed: {why}")
 
 
+# With this execution option, a transaction in SQLite lets others write.
+ONLY_READS_OPTION = "holdfast_only_reads"
 # Wait up to SQLITE_BUSY_TIMEOUT seconds for other processes that write to a SQLite file. If SQLite does not wait itself, try again
 # after SQLITE_RETRY_DELAY seconds.
 SQLITE_BUSY_TIMEOUT = 5.0
@@ -290,6 +292,6 @@ def create_database_engine(
     def _begin(connection: Any) -> None:
         # Most transactions read first and then write. Take the write lock at the beginning. Otherwise, two of them could wait for
         # each other.
-        connection.exec_driver_sql("BEGIN IMMEDIATE")
+        connection.exec_driver_sql("BEGIN" if connection.get_execution_options().get(ONLY_READS_OPTION) else "BEGIN IMMEDIATE")
 
     return engine

@@ -21,7 +21,7 @@ from sqlalchemy import (
 )
 
 # The revision that this version of ssod uses: the newest file in migrations/versions.
-REVISION = "0013"
+REVISION = "0014"
 
 # db/signing/tables.py says what the column `signature` of a table covers.
 metadata = MetaData()
@@ -318,6 +318,19 @@ takeover_standby = Table(
     Column("after", Double),
     Column("unfit", JSON, nullable=False),
     Column("at", Double, nullable=False),
+)
+
+# What each place for snapshots has saved. snapshots/repository.py describes the columns (PlaceState). The master takes its places
+# from its configuration, never from here.
+snapshot_place = Table(
+    "snapshot_place",
+    metadata,
+    Column("name", String(300), primary_key=True),
+    Column("kind", String(20), nullable=False),
+    Column("snapshot", String(200)),
+    Column("taken_at", BigInteger),
+    Column("unsaved_since", BigInteger),
+    Column("error", Text),
 )
 
 # From this table, an older ssod learns whether it can use a newer schema. An ssod can use the newer schema if its own REVISION is

@@ -8,6 +8,7 @@ from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, Promotion
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
+from ssod.schemas.snapshots import SnapshotStatus
 
 DatabaseKind = Literal["postgresql", "sqlite"]
 
@@ -128,3 +129,4 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     takeovers: Takeovers | None = None
     rollback: Rollback | None = None
     rights: RightsStatus | None = None
+    snapshots: SnapshotStatus | None = None

@@ -41,14 +41,18 @@ async def _run_age(request: AgeRequest) -> AgeProcessResult:
 
 
 async def encrypt_backup(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
-    """Encrypt the keyring with a passphrase, or for `recipients` (public keys). For recipients, also return a temporary private key
-    that decrypts the result, to test the backup.
+    return await encrypt_with_age(keyring.to_document(), passphrase, recipients)
+
+
+async def encrypt_with_age(content: bytes, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
+    """Encrypt with a passphrase, or for `recipients` (public keys). For recipients, also return a temporary private key that
+    decrypts the result, to test it.
     """
     if (passphrase is None) == (not recipients):
         raise InvalidValue("a backup is for a passphrase or for recipients", next_step="give exactly one of the two")
     if passphrase is not None and len(passphrase) < 12:
         raise InvalidValue("the passphrase is too short", next_step="use at least 12 characters")
-    answer = await _run_age(AgeRequest("seal", keyring.to_document(), passphrase, recipients))
+    answer = await _run_age(AgeRequest("seal", content, passphrase, recipients))
     if answer.content is None:
         raise InvalidValue("a recipient is not an age public key", next_step="recipients begin with age1; see `age-keygen`")
     return answer.content, answer.identity
@@ -66,6 +70,13 @@ def _normalize_age_armor(content: bytes) -> bytes:
 
 async def decrypt_backup(content: bytes, opener: BackupDecryptionKey) -> Keyring:
     """Decrypt an age file, and return its keyring. Raises WrongPassphrase, SharesRefused, BackupDamaged, InvalidValue."""
+    try:
+        return Keyring.from_document(await decrypt_with_age(content, opener))
+    except InvalidKeyring as error:
+        raise BackupDamaged(f"the backup opens, and {error}", next_step="take another backup") from None
+
+
+async def decrypt_with_age(content: bytes, opener: BackupDecryptionKey) -> bytes:
     if [opener.passphrase is not None, opener.identity is not None, bool(opener.shares)].count(True) != 1:
         raise InvalidValue("a backup is opened with a passphrase, an identity or shares", next_step="give exactly one of the three")
     content = _normalize_age_armor(content)
@@ -93,10 +104,7 @@ async def decrypt_backup(content: bytes, opener: BackupDecryptionKey) -> Keyring
         raise BackupDamaged(
             "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with FILE.about.json"
         )
-    try:
-        return Keyring.from_document(answer.content)
-    except InvalidKeyring as error:
-        raise BackupDamaged(f"the backup opens, and {error}", next_step="take another backup") from None
+    return answer.content
 
 
 def sha256_hex(content: bytes) -> str:

@@ -15,6 +15,7 @@ from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import SsodError
 from ssod.node.state import Node
 from ssod.rotation.progress import ROTATION_PHASES, ReEncryptionCounter
+from ssod.snapshots.monitor import SnapshotMonitor
 
 
 class _NodeMetricsCollector(Collector):
@@ -156,11 +157,39 @@ class _RotationMetricsCollector(Collector):
             yield GaugeMetricFamily("ssod_rotation_values_damaged", damaged, value=counter.damaged)
 
 
+class _SnapshotMetricsCollector(Collector):
+    def __init__(self, monitor: SnapshotMonitor) -> None:
+        self._monitor = monitor
+
+    def collect(self) -> Iterator[GaugeMetricFamily]:
+        status = self._monitor.status
+        if status is None:
+            return
+        unsaved, overdue, failing, taken = families = [
+            GaugeMetricFamily(name, text, labels=["place"])
+            for name, text in (
+                ("ssod_snapshot_unsaved_seconds", "Age of the oldest change that this place has not saved; 0 if there is none."),
+                ("ssod_snapshot_overdue", "Whether this place has waited too long for a snapshot."),
+                ("ssod_snapshot_failing", "Whether the last attempt to save a snapshot in this place has failed."),
+                ("ssod_snapshot_timestamp_seconds", "When the newest snapshot in this place was taken; 0 if there is none."),
+            )
+        ]
+        for place in status.places:
+            unsaved.add_metric([place.name], place.unsaved_seconds or 0)
+            overdue.add_metric([place.name], place.overdue)
+            failing.add_metric([place.name], place.error is not None)
+            taken.add_metric([place.name], datetime.fromisoformat(place.taken_at).timestamp() if place.taken_at else 0)
+        yield from families
+
+
 class Metrics:
-    def __init__(self, node: Node, certificate_expires: Callable[[], float], counter: ReEncryptionCounter) -> None:
+    def __init__(
+        self, node: Node, certificate_expires: Callable[[], float], counter: ReEncryptionCounter, snapshots: SnapshotMonitor
+    ) -> None:
         self._registry = CollectorRegistry()
         self._registry.register(_NodeMetricsCollector(node, certificate_expires))
         self._registry.register(_RotationMetricsCollector(counter))
+        self._registry.register(_SnapshotMetricsCollector(snapshots))
         # Use plain numbers, because only one thread counts. A Counter has a lock, and takes ten times as long.
         self._values = {"encrypt": 0, "decrypt": 0}
         self._registry.register(_CryptoOperationsCollector(self._values))

@@ -83,13 +83,13 @@ class StatusPage(ServiceBase):
             )
         return concerns
 
-    def severity(self, unfit: list[str]) -> HealthLevel:
-        """How serious the worst problem is. `unfit` are the reasons why this server or a standby could not become the master."""
+    def severity(self, other_warnings: list[str]) -> HealthLevel:
+        """How serious the worst problem is. The status has `other_warnings`, such as a standby that could not become the master."""
         node = self._node
         if node.certificate.removal_message or not node.health.can_decrypt or not node.health.can_encrypt or not node.is_attached:
             return "alarm"
         warnings = (
-            unfit,
+            other_warnings,
             self.additional_problems(),
             node.health.audit_problem,
             node.seal.problem,

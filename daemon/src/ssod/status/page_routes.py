@@ -10,6 +10,7 @@ from ssod.failover.pauses import TakeoverService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
+from ssod.schemas.snapshots import describe_overdue
 from ssod.status.assets import STATUS_PAGE_HEADERS, STATUS_PAGE_HTML
 from ssod.status.page import LastKnownEnvironment, StatusPage
 from ssod.status.reporter import StatusReporter
@@ -42,16 +43,18 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
             for each in status.standbys or []
             if not each.fit and each.name in attached
         ]
+        overdue = describe_overdue(status.snapshots.places) if status.snapshots is not None else None
+        concerns = unfit + ([overdue] if overdue else [])
         return schemas.Page(
             now=format_timestamp(self._node.clock.now().utc),
-            level=page.severity(status.server.unfit + unfit),
+            level=page.severity(status.server.unfit + concerns),
             status=status,
             remembered=self._last_known_environment_answer(page.last_known_environment()),
             standings=[
                 schemas.Standing(each.name, each.position, each.state, each.reason, format_timestamp(each.since))
                 for each in page.server_states()
             ],
-            concerns=page.additional_problems() + unfit,
+            concerns=page.additional_problems() + concerns,
             next=self._node.health.next_step,
             candidates=page.promotion_candidates(eligible),
             reader=schemas.Reader(name=caller.name, refusal=refusal),

@@ -22,11 +22,12 @@ from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 from ssod.servers.answers import server_answer
 from ssod.servers.states import ServerStates
+from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.system.tls import TlsIdentity
 
 
 class StatusReporter(ServiceBase):
-    def __init__(
+    def __init__(  # noqa: PLR0913  each is the source of one part of the status
         self,
         context: ServiceContext,
         eligibility: MasterEligibilityChecker,
@@ -34,11 +35,13 @@ class StatusReporter(ServiceBase):
         identity: Callable[[], TlsIdentity],
         refresh_takeovers: Callable[[], Awaitable[None]],
         rights: RightsMonitor,
+        snapshots: SnapshotMonitor,
     ) -> None:
         super().__init__(context)
         self._eligibility = eligibility
         self._pauses = pauses
         self._rights = rights
+        self._snapshots = snapshots
         self._identity = identity
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
@@ -51,7 +54,7 @@ class StatusReporter(ServiceBase):
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
-            await asyncio.gather(self._refresh_takeovers(), self._rights.check_if_due())
+            await asyncio.gather(self._refresh_takeovers(), self._rights.check_if_due(), self._snapshots.try_refresh())
         return await self.build_status()
 
     async def build_status(self) -> schemas.Status:
@@ -106,6 +109,7 @@ class StatusReporter(ServiceBase):
                 rejected=len(node.rights.problems),
                 sentence=node.rights.describe(),
             ),
+            snapshots=self._snapshots.status,
         )
 
     def server_answers(self) -> list[Server]:

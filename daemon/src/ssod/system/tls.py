@@ -113,7 +113,7 @@ class TlsPeer(NamedTuple):
     has_ssod_mark: bool
 
 
-def identify_tls_peer(tls: ssl.SSLObject) -> TlsPeer:
+def identify_tls_peer(tls: ssl.SSLObject | ssl.SSLSocket) -> TlsPeer:
     verified: dict[str, Any] = tls.getpeercert() or {}
     names = tuple(value for kind, value in verified.get("subjectAltName", ()) if kind == "DNS")
     der = tls.getpeercert(binary_form=True)

@@ -3,8 +3,6 @@ copy for new servers. They work without a running ssod.
 """
 
 import base64
-import subprocess
-import sys
 from pathlib import Path
 from typing import Annotated, cast
 from urllib.parse import urlsplit
@@ -12,7 +10,7 @@ from urllib.parse import urlsplit
 import msgspec
 import typer
 
-from ssod.cli.common.errors import CliError, ProblemError, UsageError
+from ssod.cli.common.errors import CliError, UsageError
 from ssod.cli.common.files import check_output_path, fsync_path, move_into_place, read_file_or_stdin, temporary_path
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import AsJson, path_argument, path_option
@@ -20,6 +18,7 @@ from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
+from ssod.cli.common.worker import raise_refusal, run_worker
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_backup_keys
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
@@ -176,19 +175,6 @@ def _run_recovery_worker(
         "sample": sample,
         "renamed": renamed or {},
     }
-    process = subprocess.run(
-        [sys.executable, "-I", "-m", "ssod.recovery.worker"],
-        input=msgspec.json.encode(request),
-        stdout=subprocess.PIPE,
-        check=False,
-    )
-    if process.returncode != 0:
-        raise CliError(
-            f"the process that opens the backup ended with status {process.returncode}", next_step="see its messages above"
-        )
-    response = msgspec.json.decode(process.stdout, type=RecoveryResponse)
-    if refusal := response.refusal:
-        raise ProblemError(
-            refusal.detail, name=refusal.problem, status=409, conditions=refusal.conditions, next_step=refusal.next_step or ""
-        )
+    response = run_worker("ssod.recovery.worker", request, RecoveryResponse)
+    raise_refusal(response.refusal)
     return response

@@ -18,6 +18,7 @@ from ssod.cli.server.status_tables import (
     stale_reports_warning,
     unchecked_rights_warning,
 )
+from ssod.schemas.snapshots import describe_overdue
 from ssod.schemas.status import Environment, Status, ThisServer
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
@@ -75,6 +76,8 @@ def find_health_problems(status: Status, certificate_days: int, now: datetime) -
     if status.environment is None:
         return
     yield from _environment_health_findings(status, status.environment)
+    if status.snapshots is not None and any(place.overdue for place in status.snapshots.places):
+        yield HealthFinding(Health.WARNING, f"{describe_overdue(status.snapshots.places)}: see `ssoctl snapshot status`")
     if status.server.mastership == "active":
         stale = stale_reports_warning(status, now)
         texts = [stale] if stale else _find_peer_server_problems(status, status.environment.current_key_id, now)
@@ -162,4 +165,6 @@ def nagios_performance_data(status: Status, certificate_days: int) -> str:
     ]
     if status.servers is not None:
         figures.append(f"servers={len(status.servers)}")
+    if status.snapshots is not None and status.snapshots.places:
+        figures.append(f"unsaved={max(place.unsaved_seconds or 0 for place in status.snapshots.places):.0f}s")
     return " ".join(figures)

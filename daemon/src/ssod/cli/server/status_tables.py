@@ -10,6 +10,7 @@ from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.core.ha import staleness
 from ssod.schemas.rights import RightsStatus
+from ssod.schemas.snapshots import describe_place
 from ssod.schemas.servers import Server
 from ssod.schemas.status import Environment, Sealing, Status, ThisServer
 
@@ -39,8 +40,19 @@ def status_table(status: Status) -> Table:
         rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
         rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
     rows += _rights_status_rows(status.rights) + _environment_status_rows(environment) + _takeover_status_rows(status)
+    rows += _snapshot_status_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
+
+
+def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:
+    snapshots = status.snapshots
+    if snapshots is None:
+        return []
+    rows = [
+        ("SNAPSHOT OVERDUE" if each.overdue else "snapshot", f"{each.name}: {describe_place(each)}") for each in snapshots.places
+    ]
+    return [*rows] or [("snapshots", snapshots.sentence)]
 
 
 def unchecked_rights_warning(rights: RightsStatus) -> str:

@@ -22,6 +22,7 @@ from ssod.core.alerts.kinds import (
     ALERT_SECRET_OLD,
     ALERT_SERVER_DETACHED,
     ALERT_SERVER_DOWN,
+    ALERT_SNAPSHOTS_OVERDUE,
     ALERT_TAKEOVERS_PAUSED,
     ALERT_TAKEOVERS_STOPPED,
     AlertCondition,
@@ -40,7 +41,8 @@ class LocalAlertFacts(NamedTuple):
     but this server does not. `is_unaudited`: the server cannot write its audit log.
 
     `certificate_days` says in how many days the server's certificate expires. If a CA above it expires earlier, the days
-    are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost.
+    are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost, and
+    `overdue_snapshots` which places have waited too long.
     """
 
     server: str
@@ -53,6 +55,7 @@ class LocalAlertFacts(NamedTuple):
     expiring_ca: str | None = None
     takeovers: TakeoverSummary = TakeoverSummary()
     rollback: str | None = None
+    overdue_snapshots: str | None = None
 
 
 class LastServerReport(NamedTuple):
@@ -112,11 +115,10 @@ def evaluate_alert_conditions(
         if local.is_master and view.servers is not None:
             conditions += _environment_alert_conditions(local.server, view, view.servers, thresholds)
             conditions += _takeover_alert_conditions(local.takeovers, view.servers)
-            conditions.append(
-                AlertCondition(
-                    ALERT_ROLLED_BACK, "", local.rollback is not None, detail=f"{local.rollback}." if local.rollback else ""
-                )
-            )
+            conditions += [
+                AlertCondition(event, "", problem is not None, detail=f"{problem}." if problem else "")
+                for event, problem in ((ALERT_ROLLED_BACK, local.rollback), (ALERT_SNAPSHOTS_OVERDUE, local.overdue_snapshots))
+            ]
     return conditions
 
 

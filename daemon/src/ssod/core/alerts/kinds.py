@@ -37,6 +37,7 @@ ALERT_AUDIT_UNAVAILABLE = "SsoAuditUnavailable"
 ALERT_DATABASE_UNREACHABLE = "SsoDatabaseUnreachable"
 ALERT_NO_STANDBY = "SsoNoPromotableStandby"
 ALERT_NOT_BACKED_UP = "SsoNotBackedUp"
+ALERT_SNAPSHOTS_OVERDUE = "SsoSnapshotsOverdue"
 ALERT_KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
 ALERT_ROLLED_BACK = "SsoRolledBack"
 ALERT_ROWS_REJECTED = "SsoRowsRejected"
@@ -104,6 +105,13 @@ ALERT_KINDS = {
         "the master secret of {environment} has no verified backup",
         "Nothing is encrypted under it until there is one.",
         "not-backed-up",
+    ),
+    ALERT_SNAPSHOTS_OVERDUE: AlertKind(
+        AlertSeverity.WARNING,
+        10,
+        "snapshots of {environment} are overdue",
+        "A recovery from that place would lose changes. `ssoctl snapshot status` says since when, and why.",
+        "snapshots-overdue",
     ),
     ALERT_KEY_IDS_DIFFER: AlertKind(
         AlertSeverity.CRITICAL,

@@ -1,0 +1,1 @@
+"""Makes snapshots of the environment, copies them to their places, and opens them."""

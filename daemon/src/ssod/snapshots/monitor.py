@@ -1,0 +1,69 @@
+"""Knows on every server what each place has saved, for the status, the metrics and the events."""
+
+import asyncio
+from contextlib import suppress
+
+from ssod.common.ports import HEALTH_CHECK_TIMEOUT
+from ssod.config import SnapshotsConfig
+from ssod.core.snapshots import is_overdue
+from ssod.errors import DatabaseUnavailable
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.schemas.base import format_unix_time
+from ssod.schemas.snapshots import SnapshotPlace, SnapshotStatus, describe_overdue, describe_places
+from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository
+
+
+class SnapshotMonitor(ServiceBase):
+    """Without `config`, snapshots are off."""
+
+    def __init__(self, context: ServiceContext, repository: SnapshotRepository, config: SnapshotsConfig | None) -> None:
+        super().__init__(context)
+        self._repository = repository
+        self._config = config
+        self._states: list[PlaceState] | None = None
+        self._clock_offset = 0.0  # the database's time minus the monotonic time (seconds)
+        self._reading = asyncio.Lock()
+
+    async def refresh(self) -> list[PlaceState]:
+        """Raises DatabaseUnavailable."""
+        if self._config is None:
+            return []
+        async with self._reading:  # anybody may ask for the status, so use one thread at most
+            states, now = await self._executor(self._repository.read)
+            self._states, self._clock_offset = states, now / MICROSECONDS - self._node.clock.monotonic()
+            return states
+
+    async def try_refresh(self) -> None:
+        """If the database does not answer at once, keep what is known. The ages continue to rise."""
+        if self._node.view.environment is not None:
+            with suppress(DatabaseUnavailable, TimeoutError):
+                async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
+                    await self.refresh()
+
+    def to_database_time(self, monotonic: float) -> int:
+        return round((monotonic + self._clock_offset) * MICROSECONDS)
+
+    @property
+    def status(self) -> SnapshotStatus | None:
+        """None if snapshots are off, or if this server has not read the database yet."""
+        if self._config is None or self._states is None:
+            return None
+        places = [self._place_answer(state, self._config.overdue_after) for state in self._states]
+        return SnapshotStatus(places=places, sentence=describe_places(places))
+
+    def describe_overdue(self) -> str | None:
+        status = self.status
+        return status and describe_overdue(status.places)
+
+    def _place_answer(self, state: PlaceState, limit: float) -> SnapshotPlace:
+        now = self.to_database_time(self._node.clock.monotonic())
+        unsaved, age = (None if at is None else max(0, now - at) / MICROSECONDS for at in (state.unsaved_since, state.taken_at))
+        return SnapshotPlace(
+            name=state.name,
+            kind=state.kind,
+            snapshot=state.snapshot,
+            taken_at=None if state.taken_at is None else format_unix_time(state.taken_at / MICROSECONDS),
+            unsaved_seconds=None if unsaved is None else round(unsaved, 1),
+            overdue=is_overdue(unsaved, age, limit),
+            error=state.error,
+        )

@@ -1,0 +1,99 @@
+"""S3, SFTP, Azure and other storage as a place for snapshots, through the program rclone.
+
+Credentials are only in rclone's configuration file. They are in no argument, and are removed from rclone's messages.
+"""
+
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import IO, cast
+
+import msgspec
+
+from ssod.core.snapshots import SnapshotName
+from ssod.errors import SnapshotFailed
+
+# ssod tries again by itself. With --s3-no-check-bucket, rclone needs no right to create buckets, and a typing error creates none.
+_OPTIONS = ("--quiet", "--ask-password=false", "--retries=1", "--low-level-retries=2", "--s3-no-check-bucket")
+_TIMEOUTS = ("--contimeout=10s", "--timeout=60s")
+_DIRECTORY_NOT_FOUND = 3  # an exit code of rclone
+
+_SECRET_SETTING_PATTERN = re.compile(r"^\s*\w*(?:pass|secret|key|token|sas|cred|string)\w*\s*[=:]\s*(\S.{3,}?)\s*$", re.M | re.I)
+_URL_SECRET_PATTERN = re.compile(r"(?<=://)[^/\s]*@|(?<=\?)[^\s\"]*=[^\s\"]*")
+_LOG_PREFIX_PATTERN = re.compile(r"^(?:<\d>|\d{4}/\d\d/\d\d \d\d:\d\d:\d\d )(?:(?:ERROR|NOTICE|CRITICAL) *: )?", re.M)
+
+
+class _ListedFile(msgspec.Struct, rename="pascal"):
+    name: str
+    size: int
+
+
+class RclonePlace:
+    def __init__(self, path: str, config: str | None) -> None:
+        self._path = path
+        self._config = config
+
+    def list_files(self) -> list[tuple[str, int]]:
+        arguments = ("lsjson", "--files-only", "--no-modtime", "--no-mimetype", "--", self._path)
+        with self._run(*arguments, accepted=(0, _DIRECTORY_NOT_FOUND)) as output:
+            listing = output.read()
+        is_found = listing.rstrip().endswith(b"]")
+        return [(each.name, each.size) for each in msgspec.json.decode(listing, type=list[_ListedFile])] if is_found else []
+
+    @contextmanager
+    def open(self, name: str) -> Iterator[IO[bytes]]:
+        with self._run("cat", "--", join_path(self._path, name)) as output:
+            yield output
+
+    def put(self, source: IO[bytes], name: SnapshotName) -> None:
+        """This neither renames nor deletes, because some places forbid that."""
+        with self._run("rcat", f"--size={name.size}", "--", join_path(self._path, str(name)), stdin=source):
+            pass
+
+    def delete(self, names: Iterable[str]) -> None:
+        for name in names:
+            with self._run("deletefile", "--", join_path(self._path, name)):
+                pass
+
+    @contextmanager
+    def _run(self, *arguments: str, stdin: IO[bytes] | None = None, accepted: tuple[int, ...] = (0,)) -> Iterator[IO[bytes]]:
+        """Yields the output. If rclone fails, its error replaces that of the caller, who has read only a part."""
+        command = ["rclone", *([f"--config={self._config}"] if self._config else []), *_OPTIONS, *_TIMEOUTS, *arguments]
+        with _memory_file() as errors:
+            try:
+                process = subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=errors)  # noqa: S603  no shell
+            except FileNotFoundError:
+                raise SnapshotFailed("rclone is not installed", next_step="install it, or run site.yml") from None
+            try:
+                with process:
+                    yield cast("IO[bytes]", process.stdout)
+            finally:
+                if process.returncode not in (*accepted, -signal.SIGPIPE):
+                    errors.seek(0)
+                    message = self._clean_message(errors.read().decode(errors="replace")) or f"status {process.returncode}"
+                    raise SnapshotFailed(f"rclone {arguments[0]} failed: {message}") from None
+
+    def _clean_message(self, message: str) -> str:
+        try:
+            settings = Path(self._config).read_text("utf-8", "replace") if self._config else ""
+        except OSError as error:
+            return f"{self._config} cannot be read: {error.strerror}"
+        if "failed to load config file" in message.lower():  # rclone quotes the line, which may be a credential
+            return "its configuration file has a mistake, or is encrypted; `rclone listremotes` says more"
+        for secret in sorted(_SECRET_SETTING_PATTERN.findall(settings), key=len, reverse=True):
+            message = message.replace(secret, "...")
+        # An entry of the log can have several lines. The last entry has the reason.
+        return " ".join(_URL_SECRET_PATTERN.sub("...", _LOG_PREFIX_PATTERN.split(message)[-1]).split())
+
+
+def _memory_file() -> IO[bytes]:
+    """A pipe could fill up, and so could the disk."""
+    return open(os.memfd_create("rclone"), "w+b")
+
+
+def join_path(place: str, name: str) -> str:
+    return place + name if place.endswith((":", "/")) else f"{place}/{name}"

@@ -1,0 +1,155 @@
+"""On the master, notes changes, makes a snapshot when one is due, and gives it to the copier of each place."""
+
+import asyncio
+import os
+
+from ssod.access.authorizer import NO_ROLE_REQUIRED
+from ssod.common.ports import Call
+from ssod.config import Config, SnapshotsConfig
+from ssod.core.access import Caller
+from ssod.core.ha.takeover import SYSTEM_CALLER
+from ssod.core.snapshots import MAX_BUSY_SHARE, LastRun, next_snapshot_time
+from ssod.errors import SnapshotFailed, SsodError
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.snapshots.copier import Backoff, Copier, describe_failure
+from ssod.snapshots.jobs import Made, Make
+from ssod.snapshots.monitor import SnapshotMonitor
+from ssod.snapshots.repository import PlaceState, SnapshotRepository
+from ssod.snapshots.targets import find_targets, own_directory, place_kind
+from ssod.snapshots.worker_client import run_in_worker
+from ssod.system import audit_barrier
+
+# The time limit for making a snapshot (seconds). It only ends a process that hangs.
+MAKE_TIMEOUT = 3 * 3600.0
+_SYSTEM_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
+
+
+class SnapshotScheduler(ServiceBase):
+    """The work of one mastership. Times are monotonic seconds. Call `step` regularly, and `stop` at the end."""
+
+    def __init__(
+        self,
+        context: ServiceContext,
+        config: Config,
+        settings: SnapshotsConfig,
+        repository: SnapshotRepository,
+        monitor: SnapshotMonitor,
+        stored: list[PlaceState],
+    ) -> None:
+        super().__init__(context)
+        self._context, self._config, self._settings = context, config, settings
+        self._repository, self._monitor, self._stored = repository, monitor, stored
+        self.epoch = self._node.state.epoch
+        self._copiers: dict[str, Copier] = {}
+        self._making: asyncio.Task[Made | SsodError] | None = None
+        self._newest: Made | None = None
+        self._last_run: LastRun | None = None
+        self._backoff = Backoff()
+        # The first change that the newest snapshot lacks, and the last change. Nobody may have noted those before this mastership.
+        self._changed_at: float | None = self._node.clock.monotonic()
+        self._last_change = self._last_urgent_change = self._changed_at
+
+    def note_change(self, *, is_urgent: bool = False) -> None:
+        self._last_change = self._node.clock.monotonic()
+        if self._changed_at is None:
+            self._changed_at = self._last_change
+        if is_urgent:
+            self._last_urgent_change = self._last_change
+
+    async def step(self) -> None:
+        """Start what is due, and store the state of the places. Raises DatabaseUnavailable, StaleEpoch."""
+        if self._is_due():
+            self._making = asyncio.create_task(self._make(_SYSTEM_CALL))
+        self._update_copiers()
+        states = [copier.state for copier in self._copiers.values()]
+        if sorted(states) != sorted(self._stored):
+            await self._executor(self._repository.replace, self._node.state.server, self.epoch, states)
+            self._stored = states
+            await self._monitor.refresh()
+
+    def stop(self) -> None:
+        for work in (self._making, *self._copiers.values()):
+            if work is not None:
+                work.cancel()
+
+    async def make_now(self, call: Call) -> Made:
+        """Make a snapshot with all changes up to now, after the one that is being made. Raises SsodError."""
+        while self._making is not None and not self._making.done():
+            await asyncio.wait([self._making])
+        making = self._making = asyncio.create_task(self._make(call))
+        await asyncio.wait([making])
+        result = SnapshotFailed("this server is no longer the master") if making.cancelled() else making.result()
+        if isinstance(result, SsodError):
+            raise result
+        return result
+
+    def has_finished_copies(self, snapshot: Made) -> bool:
+        """Whether each place has this snapshot or has failed, and the database says so."""
+        return all(copier.has_finished(snapshot) and copier.state in self._stored for copier in self._copiers.values())
+
+    def _is_due(self) -> bool:
+        is_urgent = self._newest is None or self._last_urgent_change > self._newest.began
+        due = next_snapshot_time(self._last_run, self._changed_at, self._settings.interval, is_urgent=is_urgent)
+        return (self._making is None or self._making.done()) and self._node.clock.monotonic() >= max(due, self._backoff.retry_at)
+
+    def _update_copiers(self) -> None:
+        targets = find_targets(self._config, self._settings, self._context)
+        for name in self._copiers.keys() - targets.keys():
+            self._copiers.pop(name).cancel()
+        for name, target in targets.items():
+            if name not in self._copiers:
+                state = next((each for each in self._stored if each.name == name), PlaceState(name, place_kind(target)))
+                self._copiers[name] = Copier(state, self._node.clock, self._context.warn, self._on_saved)
+                self._copiers[name].note_change(self._monitor.to_database_time(self._node.clock.monotonic()))
+            if self._changed_at is not None:
+                self._copiers[name].note_change(self._monitor.to_database_time(self._changed_at))
+            if self._newest is not None:
+                self._copiers[name].copy_if_due(self._newest, target)
+
+    def _on_saved(self, snapshot: Made, cpu_seconds: float) -> int | None:
+        if self._last_run is not None:
+            self._last_run = self._last_run._replace(busy=self._last_run.busy + cpu_seconds)
+        if snapshot is self._newest:
+            return None if self._changed_at is None else self._monitor.to_database_time(self._changed_at)
+        return snapshot.taken_at if self._last_change > snapshot.began else None
+
+    async def _make(self, call: Call) -> Made | SsodError:
+        if self._newest is not None:  # a name has whole seconds, and must be new
+            await asyncio.sleep(self._newest.began + 1 - self._node.clock.monotonic())
+        started = self._node.clock.monotonic()
+        try:
+            made = await run_in_worker(await self._prepare_job(call), Made, MAKE_TIMEOUT)
+        except SsodError as error:
+            now = self._node.clock.monotonic()
+            self._backoff.fail(now, at_least=min((now - started) / MAX_BUSY_SHARE, self._settings.overdue_after))
+            for copier in self._copiers.values():
+                copier.note_failure(f"the master cannot make a snapshot: {describe_failure(error)}")
+            return error
+        self._update_copiers()  # they must know the changes before this snapshot, because their copy may fail
+        self._backoff.reset()
+        self._newest, self._last_run = made, LastRun(started, self._node.clock.monotonic() - started)
+        self._changed_at = made.began if self._last_change > made.began else None
+        return made
+
+    async def _prepare_job(self, call: Call) -> Make:
+        node, config = self._node, self._config
+        keyring = node.keyring_for_decryption()
+        node.view.rollback.raise_if_repair_needed(keyring)
+        try:
+            await self._context.disk_executor(os.stat, self._settings.key_file)
+        except OSError as error:
+            self._backoff.reset()  # this check is cheap, and a playbook may be about to write the file
+            raise SnapshotFailed(f"{self._settings.key_file} cannot be read: {error.strerror}", next_step="run site.yml") from None
+        audit_barrier.begin_audit_tracking()
+        self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("make snapshot", "", keyring.current.id.hex()))
+        await audit_barrier.wait_for_audit_lines()
+        return Make(
+            config.database,
+            keyring.to_document(),
+            self._settings.key_file,
+            self._settings.environment,
+            config.server.name,
+            node.rights.is_checked or node.ledger.has_checked_rights,
+            str(own_directory(config)),
+            f"{config.server.socket}.snapshots",
+        )

@@ -1,0 +1,138 @@
+"""Runs a scheduler while this server is the master, and answers requests about snapshots."""
+
+import asyncio
+from contextlib import suppress
+
+from ssod.common.ports import Call
+from ssod.config import Config, SnapshotsConfig
+from ssod.core.ha.state import Mastership
+from ssod.core.snapshots import find_snapshots
+from ssod.db.changes import Change
+from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, SnapshotsOff, StaleEpoch
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.rotation.progress import ReEncryptionCounter
+from ssod.schemas.base import format_timestamp
+from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotStatus
+from ssod.snapshots.copier import describe_failure
+from ssod.snapshots.jobs import ListFiles, Standby, Storage
+from ssod.snapshots.monitor import SnapshotMonitor
+from ssod.snapshots.repository import SnapshotRepository
+from ssod.snapshots.scheduler import SnapshotScheduler
+from ssod.snapshots.targets import find_targets, place_kind
+from ssod.snapshots.worker_client import run_in_worker
+
+# These time limits are below those of ssoctl (seconds).
+CREATE_TIMEOUT, LIST_TIMEOUT = 160.0, 12.0
+# Seconds between two steps of the scheduler, and between two steps while somebody waits for a snapshot.
+STEP_INTERVAL, WAITING_STEP_INTERVAL = 1.0, 0.1
+
+
+class SnapshotService(ServiceBase):
+    """It subscribes to the change feed."""
+
+    def __init__(self, context: ServiceContext, config: Config, rotation: ReEncryptionCounter) -> None:
+        super().__init__(context)
+        self._context, self._config, self._rotation = context, config, rotation
+        self._repository = SnapshotRepository(context.database)
+        self.monitor = SnapshotMonitor(context, self._repository, config.snapshots)
+        self._scheduler: SnapshotScheduler | None = None
+        self._environment_state: object = None
+        self._stepping = asyncio.Lock()
+        context.feed.subscribe(self)
+
+    def invalidate(self, _change: Change) -> None:
+        self._note_change()
+
+    def on_connected(self) -> None:
+        self._note_change()
+
+    def on_disconnected(self) -> None:
+        self._note_change()
+
+    def _note_change(self) -> None:
+        if self._scheduler is not None:
+            self._scheduler.note_change()
+
+    async def run(self) -> None:
+        """Call this again and again."""
+        try:
+            with suppress(DatabaseUnavailable, StaleEpoch):  # the status reports both
+                await self._step()
+            await asyncio.sleep(STEP_INTERVAL)
+        except asyncio.CancelledError:
+            self._stop()
+            raise
+
+    def _stop(self) -> None:
+        scheduler, self._scheduler = self._scheduler, None
+        if scheduler is not None:
+            scheduler.stop()
+
+    async def _step(self) -> None:
+        async with self._stepping:
+            node, settings = self._node, self._config.snapshots
+            if self._scheduler is not None and (node.mastership is Mastership.PASSIVE or self._scheduler.epoch != node.state.epoch):
+                self._stop()
+            environment = node.view.environment
+            if settings is None or node.mastership is not Mastership.ACTIVE or environment is None or environment.backup is None:
+                return
+            if self._scheduler is None:
+                stored = await self.monitor.refresh()
+                self._scheduler = SnapshotScheduler(self._context, self._config, settings, self._repository, self.monitor, stored)
+            # The change feed does not report these changes. They include each step of a rotation.
+            state = (environment.keys, environment.backup, environment.next_key, environment.roster, self._rotation.phase)
+            if state != self._environment_state:
+                self._environment_state = state
+                self._scheduler.note_change(is_urgent=True)
+            await self._scheduler.step()
+
+    def _require_settings(self) -> SnapshotsConfig:
+        if self._config.snapshots is None:
+            raise SnapshotsOff(f"{self._config.server.name} has no section [snapshots] in its configuration")
+        return self._config.snapshots
+
+    async def read_status(self) -> SnapshotStatus:
+        self._require_settings()
+        await self.monitor.refresh()
+        assert self.monitor.status is not None  # noqa: S101  it was just read
+        return self.monitor.status
+
+    async def create(self, call: Call) -> SnapshotCreated:
+        """Make a snapshot now, and wait until each place has it or has failed. Slow copies continue after the answer."""
+        self._authorizer.authorize(call, "manage secret", audit="later")
+        self._require_settings()
+        self._node.require_master()
+        await self._node_sync.sync_and_wait()
+        await self._step()
+        if (scheduler := self._scheduler) is None:
+            raise NoMasterSecret("there is no master secret with a verified backup", next_step="run site.yml")
+        made = None
+        with suppress(TimeoutError):
+            async with asyncio.timeout(CREATE_TIMEOUT):
+                made = await scheduler.make_now(call)
+                while scheduler is self._scheduler and not scheduler.has_finished_copies(made):
+                    await asyncio.sleep(WAITING_STEP_INTERVAL)
+                    await self._step()
+        if made is None:
+            raise SnapshotFailed(
+                f"the snapshot takes more than {CREATE_TIMEOUT:.0f} s", next_step="follow `ssoctl snapshot status`"
+            )
+        return SnapshotCreated(snapshot=made.name, places=(await self.read_status()).places)
+
+    async def list_snapshots(self, call: Call) -> SnapshotListing:
+        self._authorizer.authorize(call, "manage secret", audit="never")
+        targets = find_targets(self._config, self._require_settings(), self._context)
+        self._node.require_master()
+        return SnapshotListing(places=list(await asyncio.gather(*map(self._list_place, targets, targets.values()))))
+
+    async def _list_place(self, name: str, target: Storage | Standby) -> PlaceListing:
+        try:
+            files = await run_in_worker(ListFiles(target), list[tuple[str, int]], LIST_TIMEOUT)
+        except SnapshotFailed as error:
+            return PlaceListing(name=name, kind=place_kind(target), error=describe_failure(error))
+        snapshots = [
+            ListedSnapshot(name=str(each), taken_at=format_timestamp(each.taken_at), bytes=each.size, complete=is_complete)
+            for each, is_complete in find_snapshots(files).items()
+            if each.belongs_to(self._node.environment_id)
+        ]
+        return PlaceListing(name=name, kind=place_kind(target), snapshots=snapshots)

@@ -1,0 +1,122 @@
+"""Makes a snapshot: reads all tables in one transaction, writes the file, and decrypts it again before it gets its name."""
+
+import errno
+import time
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+
+import msgspec
+import pyrage
+from sqlalchemy import Connection
+
+from ssod import __version__
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.snapshots import SnapshotName, series_name
+from ssod.db import schema as t
+from ssod.db.clock import read_database_microseconds
+from ssod.db.copy import TABLES_IN_COPY_ORDER, read_in_batches
+from ssod.db.database import Database
+from ssod.db.engine import create_database_engine
+from ssod.db.environment import read_environment
+from ssod.db.schema_version import read_stored_schema_version
+from ssod.errors import SnapshotFailed
+from ssod.schemas.base import format_timestamp
+from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
+from ssod.snapshots.directory import Directory
+from ssod.snapshots.file import About, SnapshotFileWriter, check_snapshot
+from ssod.snapshots.jobs import Made, Make
+from ssod.snapshots.key import SnapshotKey, parse_recipients, read_key_file
+
+# If the disk is full, a snapshot up to this size is written to memory, so that the other places still get it.
+MAX_BYTES_IN_MEMORY = 64 << 20
+
+
+def make_snapshot(job: Make) -> Made:
+    """Raises SnapshotFailed, DatabaseUnavailable."""
+    key = read_key_file(Path(job.key_file))
+    database = Database(create_database_engine(job.database.url, job.database.password_file))
+    spare = _Spare(Path(job.spare_directory))
+    try:
+        made = _write(job, key, database, Directory(Path(job.directory), is_own=True))
+    except OSError as error:
+        try:
+            made = _write(job, key, database, spare)
+        except OSError:
+            raise SnapshotFailed(f"{job.directory}: {error.strerror}") from None
+    spare.delete(name for name, _ in spare.list_files() if name != made.name)
+    return made
+
+
+class _Spare(Directory):
+    """A directory in memory. It has only the newest snapshot."""
+
+    def __init__(self, path: Path) -> None:
+        super().__init__(path, is_own=True)
+        self._written = 0
+
+    def check_room(self, size: int) -> None:
+        super().check_room(size)
+        self._written += size
+        if self._written > MAX_BYTES_IN_MEMORY:
+            raise OSError(errno.EFBIG, "the snapshot is too large for the memory")
+
+
+def _write(job: Make, key: SnapshotKey, database: Database, directory: Directory) -> Made:
+    keyring = Keyring.from_document(job.keyring)
+    series = series_name(job.environment, keyring.environment)
+    # Only the recipients can decrypt the file, but it must be tested. So add a recipient whose key ends with this process.
+    test_identity = pyrage.x25519.Identity.generate()
+    recipients = [*parse_recipients(key.recipients), test_identity.to_public()]
+    with directory.draft(series) as draft:
+        with database.consistent_read() as connection:
+            # The transaction's first query fixes what it sees, so read both clocks before that.
+            began, taken_at = time.monotonic(), read_database_microseconds(connection)
+            moment = datetime.fromtimestamp(taken_at // 1_000_000, UTC)
+            current = _check_database(connection, keyring).hex()
+            about = About(
+                job.environment,
+                keyring.environment,
+                format_timestamp(moment),
+                job.server,
+                __version__,
+                t.REVISION,
+                current,
+                key.identity,
+            )
+            file = SnapshotFileWriter(draft, about, directory.check_room)
+            start = Start(about, job.rights_checked, key.recipients, msgspec.Raw(job.keyring))
+            write_content(_read_lines(connection, start), recipients, file.write)
+        header = file.finish()
+        with directory.open(Path(draft.name).name) as written:
+            check_snapshot(written)
+            written.seek(header.content_offset)
+            read_content(written, about, test_identity, lambda _: None)
+        name = SnapshotName(moment, series, header.size)
+        directory.publish(draft, name)
+    return Made(str(directory.path), str(name), header.sha256, taken_at, began)
+
+
+def _check_database(connection: Connection, keyring: Keyring) -> bytes:
+    """Returns the id of the current secret. Raises SnapshotFailed if the snapshot would be incomplete."""
+    version = read_stored_schema_version(connection)
+    if version.revision != t.REVISION:
+        raise SnapshotFailed(
+            f"the SSO database has schema {version.revision}, and this ssod can copy only {t.REVISION}",
+            next_step="upgrade this server with site.yml",
+        )
+    environment = read_environment(connection)
+    if environment.id != keyring.environment or environment.current_key_id is None or keyring.failed_canaries(environment.canaries):
+        raise SnapshotFailed("the master's keyring does not open all values in the SSO database", next_step="see `ssoctl status`")
+    return environment.current_key_id
+
+
+def _read_lines(connection: Connection, start: Start) -> Iterator[Line]:
+    yield start
+    counts: dict[str, int] = {}
+    for table in TABLES_IN_COPY_ORDER:
+        name, columns = str(table.name), list(map(str, table.columns.keys()))
+        for rows in read_in_batches(connection, table):
+            counts[name] = counts.get(name, 0) + len(rows)
+            yield Rows(name, columns, len(rows), msgspec.Raw(msgspec.json.encode(list(map(tuple, rows)))))
+    yield End(counts)
