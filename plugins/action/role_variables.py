@@ -15,6 +15,7 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import KEEP_RANGES, place_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     FileReader,
     misspelled_name_errors,
@@ -41,6 +42,7 @@ VARIABLE_RANGES = {
     "sso_alert_certificate_days": (0, 3650),
     "sso_alert_master_lost_seconds": (1, SECONDS_PER_DAY),
     "sso_alert_secret_days": (1, DAYS_PER_CENTURY),
+    "sso_alert_snapshot_seconds": (1, 7 * SECONDS_PER_DAY),
     "sso_audit_keep_days": (1, DAYS_PER_CENTURY),
     "sso_ca_days": (1, DAYS_PER_CENTURY),
     "sso_ca_renew_days": (0, DAYS_PER_CENTURY),
@@ -62,6 +64,9 @@ VARIABLE_RANGES = {
     "sso_refresh_interval": (1, 3600),
     "sso_rotate_max_age": (0, DAYS_PER_CENTURY),
     "sso_rotate_rate": (0, 2**31 - 1),
+    "sso_snapshot_interval": (1, SECONDS_PER_DAY),
+    "sso_snapshot_keep_daily": KEEP_RANGES["keep_daily"],
+    "sso_snapshot_keep_last": KEEP_RANGES["keep_last"],
     "sso_takeover_after": (6, SECONDS_PER_DAY),  # a lost master can act for 6 s
 }
 
@@ -160,5 +165,7 @@ class ActionModule(ControlNodeAction):
                 self._changed.update(dict.fromkeys(check(name, value, self._loader.get_text_file_contents)))
             if name in VARIABLE_RANGES:
                 self._refused.update(dict.fromkeys(variable_range_errors(name, value)))
+            if name == "sso_snapshot_places":
+                self._refused.update(dict.fromkeys(place_errors(value)))
             if option.get("options") and value:
                 self._refused.update(dict.fromkeys(unknown_dict_key_errors(name, value, option["options"])))

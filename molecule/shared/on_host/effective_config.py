@@ -77,9 +77,11 @@ def ssod() -> dict[str, Any]:
 
 
 def files() -> list[str]:
-    """Every file in these folders with its owner and mode, but without its content, because some are keys."""
+    """Every file in these folders with its owner and mode, but without its content, because some are keys. Snapshots are left out, because their
+    names have the time.
+    """
     found = output("find", *(tree for tree in TREES if os.path.exists(tree)), "-printf", "%p %y %m %u %g\n")
-    return sorted(line for line in found if "__pycache__" not in line)
+    return sorted(line for line in found if "__pycache__" not in line and not line.startswith("/var/lib/ssod/snapshots/"))
 
 
 if __name__ == "__main__":

@@ -20,16 +20,20 @@
     - name: Make the master secret
       ansible.builtin.include_tasks: secret.yml
 
-    - name: Back up the master secret
+    - name: Check the key for snapshots
+      ansible.builtin.import_tasks: snapshot_key.yml
+      when: _sso_backup_is_kept
+
+    - name: Back up the master secret, and make the key for snapshots
       ansible.builtin.include_tasks: make_backup.yml
-      when: not _sso_backup_is_kept
+      when: not _sso_backup_is_kept or (__sso_snapshot_key.wanted and __sso_snapshot_key.backup != __sso_secret.secret.backup.sha256)
 
     - name: Check that the copies of the backup are in their places
       ansible.builtin.include_tasks: copies.yml
       vars:
         _sso_wanted_key_id: "{{ __sso_secret.secret.current_key_id }}"
         _sso_counted_sha256: "{{ __sso_secret.secret.backup.sha256 }}"
-      when: _sso_backup_is_kept and _sso_backup_copies | length > 0
+      when: __sso_backup is undefined and _sso_backup_copies | length > 0
 
     - name: Check that every server has the master secret
       ansible.builtin.include_tasks: distribute.yml

@@ -40,6 +40,15 @@
         caller: "{{ _sso_master_operator }}"
       become: true
       register: __sso_backup
+
+    - name: Make a key for snapshots with the same passphrase or recipients
+      holdfast.sso.snapshot_key:
+        backup: "{{ __sso_backup.backup.sha256 or '' }}"
+        passphrase_file: "{{ _sso_credential_on_host if not _sso_backup_recipients else omit }}"
+        recipients: "{{ _sso_backup_recipients or omit }}"
+        wanted: "{{ _sso_predicted_snapshots if _sso_predicted_snapshots is boolean else omit }}"
+      become: true
+      register: __sso_made_snapshot_key
   always:
     - name: Remove the passphrase from the master
       ansible.builtin.file:
@@ -90,6 +99,9 @@
           {{ __sso_fetched.stat.path }} has SHA-256 {{ __sso_fetched.stat.checksum }}; the backup that was verified on
           {{ _sso_current_master }} has {{ __sso_backup.backup.sha256 }}: run this again. If it happens again, check the disks
         quiet: true
+
+- name: Give the standbys the key for snapshots
+  ansible.builtin.import_tasks: snapshot_key.yml
 
 - name: Check that the copies of the backup are in their places
   ansible.builtin.include_tasks: copies.yml

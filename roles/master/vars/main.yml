@@ -63,6 +63,17 @@ _sso_backups_kept: >-
   {%- endfor -%}
   {{ found | sort(attribute='made_at') }}
 
+# Check mode has not written ssod.toml. So if the role server has run on the master, the inventory says whether snapshots would be on.
+_sso_predicted_snapshots: >-
+  {{ hostvars[_sso_current_master].sso_snapshots | default(true) | bool
+     if ansible_check_mode and hostvars[_sso_current_master]._sso_is_predicting | default(true) is false else none }}
+# The standbys that answer, or on which the role server has just run. The others get the key at the next run of site.yml.
+_sso_snapshot_key_takers: >-
+  {{ __sso_environment.servers | default([], true) | selectattr('may_become_master') | map(attribute='name') | reject('equalto', _sso_current_master)
+     | select('in', _sso_answering + _sso_configured_now) | select('in', ansible_play_hosts) | list }}
+_sso_configured_now: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('_sso_installed_in', 'defined') | map(attribute='inventory_hostname') | list }}
+
 # The result of tasks/look.yml. If a host or its ssod did not answer, it has no "server".
 _sso_answering: >-
   {%- set answering = [] -%}

@@ -10,6 +10,7 @@ sso_may_become_master: >-
 sso_database_engine: "{{ 'postgresql' if groups['sso_database'] | default([]) else 'sqlite' }}"
 sso_database_host: ""
 sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}"
+sso_snapshot_rclone_config: "{{ sso_control_dir }}/rclone.conf"
 sso_store_file: "{{ sso_control_dir }}/store.yml"
 sso_original_accounts: "{{ sso_control_dir }}/accounts.yml"
 
@@ -39,6 +40,12 @@ sso_alert_runbooks: "https://example.com/runbooks"
 sso_alert_master_lost_seconds: 15
 sso_alert_certificate_days: 21
 sso_alert_secret_days: 365
+sso_alert_snapshot_seconds: 900
+sso_snapshots: true
+sso_snapshot_places: []
+sso_snapshot_interval: 120
+sso_snapshot_keep_last: 10
+sso_snapshot_keep_daily: 7
 sso_page_listen: ""
 sso_local_api_listen: ""
 sso_environment: default

@@ -212,6 +212,40 @@ argument_specs:
         description: Alert when the master secret is older than this many days.
         type: int
         default: 365
+      sso_alert_snapshot_seconds:
+        description: Alert when a change is not in a snapshot at every place after this many seconds.
+        type: int
+        default: 900
+      sso_snapshots:
+        description: Whether the master makes snapshots of the data and the keyring by itself. The master and the standbys keep copies.
+        type: bool
+        default: true
+      sso_snapshot_places:
+        description:
+          - More places for snapshots. A place is an absolute directory on the master and the standbys, or C(REMOTE:PATH) with a remote of
+            O(sso_snapshot_rclone_config).
+          - An entry can also be a dictionary with C(path), and with C(keep_last) and C(keep_daily) for this place. Give it C(delete) with
+            the value V(false) if the place forbids deleting.
+        type: list
+        elements: raw
+        default: []
+      sso_snapshot_rclone_config:
+        description:
+          - File on the control node with the configuration of rclone, which has the credentials of the places. You can encrypt it with
+            Ansible Vault. By default C(rclone.conf) in C(sso_control_dir).
+        type: path
+      sso_snapshot_interval:
+        description: After a snapshot, the master waits at least this many seconds before it saves the next changes.
+        type: int
+        default: 120
+      sso_snapshot_keep_last:
+        description: How many of the newest snapshots each place keeps.
+        type: int
+        default: 10
+      sso_snapshot_keep_daily:
+        description: Each place also keeps the last snapshot of each of this many days.
+        type: int
+        default: 7
       sso_page_listen:
         description:
           - Loopback address for the status page over plain HTTP, such as C(127.0.0.1:7480). People on the host can open it, and others

@@ -10,6 +10,16 @@
   run_once: true
   when: not ansible_check_mode
 
+- name: Give a new standby the key for snapshots
+  ansible.builtin.include_role:
+    name: holdfast.sso.master
+    tasks_from: snapshot_key
+  vars:
+    _sso_current_master: "{{ _sso_environment_seen.master }}"
+    _sso_snapshot_key_takers: ["{{ sso_new_server }}"]
+  run_once: true
+  when: not ansible_check_mode
+
 - name: Encrypt and decrypt a test value on the new server
   holdfast.sso.server_info:
     selftest: true

@@ -3,7 +3,8 @@
 - name: Read the present configuration
   ansible.builtin.shell: |
     sha256sum {{ _sso_configured }}
-    stat --format '%a %U %G  %n' {{ _sso_configured }} {{ _sso_sealing_file }}
+    stat --format '%a %U %G  %n' {{ _sso_configured }} {{ _sso_sealing_file }} {{ _sso_snapshot_key }} {{ _sso_rclone_config }}
+    test -x /usr/bin/rclone -o -x /usr/local/bin/rclone && echo 'there is rclone'
     grep -a -x -q pkcs11 {{ _sso_state }}/keyring.sealed && echo 'the copy is under the token'
     grep -a -e '^token = ' -e '^key = ' {{ _sso_sealing_token }}
     grep -e '^SupplementaryGroups=' -e '^ReadWritePaths=' {{ _sso_sealing_dropin }}
@@ -20,6 +21,10 @@
 
 - name: Prepare the key that seals this server's copy of the keyring
   ansible.builtin.import_tasks: sealing_prepare.yml
+
+- name: Prepare the places for snapshots
+  ansible.builtin.include_tasks: snapshots.yml
+  when: (_sso_takes_snapshots and _sso_snapshot_places | length > 0) or _sso_snapshot_leftovers | length > 0
 
 # tasks/run.yml finds out what must be restarted. Until a new version is the current one, its configuration is in separate files (`.next`).
 # So the running version can still start with its own configuration.

@@ -62,5 +62,9 @@
         else: "sso_sealing_provider is pkcs11: name the token's library in sso_sealing_token_module, and its label in sso_sealing_token_label"
       - holds: "{{ sso_sealed_cache_max_age | string is match('^[0-9]+[smhd]?$') and _sso_cache_seconds | int <= 90 * 86400 }}"
         else: "sso_sealed_cache_max_age is {{ sso_sealed_cache_max_age }}: write 0 or a time of up to 90 days, such as 8h or 2d"
+      - holds: "{{ not _sso_needs_rclone or _sso_rclone_source is file }}"
+        else: >-
+          sso_snapshot_places names a remote of rclone, but {{ _sso_rclone_source }} is not on this control node: write it with
+          `rclone config --config {{ _sso_rclone_source }}`, or name your file in sso_snapshot_rclone_config
       - holds: "{{ ansible_facts['user_id'] == 'root' }}"
         else: "Ansible is {{ ansible_facts['user_id'] }} on {{ inventory_hostname }}: let it become root (become: true)"

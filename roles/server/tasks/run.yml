@@ -7,6 +7,7 @@
     [ "$(readlink {{ _sso_current }})" = {{ _sso_home }} ] || echo outdated
     [ "$(systemctl show --property NeedDaemonReload --value ssod.service)" = no ] || echo outdated
     [ "$({{ _sso_fingerprint_at_start }})" = "$(cat {{ _sso_stamp_of_start }})" ] || echo outdated
+    {{ 'echo outdated' if (__sso_snapshot_directories | default({})).needs_restart | default(false) else '' }}
     [ "$({{ _sso_fingerprint_at_reload }})" = "$(cat {{ _sso_stamp_of_reload }})" ] || echo reload
   register: __sso_running
   check_mode: false

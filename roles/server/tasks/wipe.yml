@@ -1,6 +1,6 @@
 ---
-# Runs on the removed server. It deletes everything that the server needs to act as a part of the environment. The audit log and the backups
-# are kept.
+# Runs on the removed server. It deletes everything that the server needs to act as a part of the environment. The audit log, the backups
+# and the snapshots in the directories of sso_snapshot_places are kept.
 - name: Check whether this host can be wiped
   ansible.builtin.command:
     argv: ["true"]
@@ -31,7 +31,9 @@
       ansible.builtin.command:
         argv: [shred, --remove, "{{ item }}"]
         removes: "{{ item }}"
-      loop: "{{ [_sso_state ~ '/keyring.sealed', _sso_sealing_file, _sso_sealing_pin, _sso_etc ~ '/tls/server.key'] + _sso_sealing_keys }}"
+      loop: >-
+        {{ [_sso_state ~ '/keyring.sealed', _sso_sealing_file, _sso_sealing_pin, _sso_etc ~ '/tls/server.key', _sso_rclone_config, _sso_snapshot_key]
+           + _sso_sealing_keys }}
 
     - name: Remove state, configuration and certificate
       ansible.builtin.file:

@@ -62,6 +62,17 @@ _sso_migrate: >-
       _sso_config if _sso_is_current or ansible_check_mode else _sso_config ~ '.next'] }}
 _sso_logrotate: /etc/logrotate.d/ssod
 
+_sso_snapshot_key: "{{ _sso_etc }}/snapshot-key.json"
+_sso_rclone_config: "{{ _sso_etc }}/rclone.conf"
+_sso_rclone_source: "{{ sso_snapshot_rclone_config | holdfast.sso.full_path }}"
+_sso_takes_snapshots: "{{ sso_snapshots | bool and sso_may_become_master | bool }}"
+_sso_snapshot_places: "{{ sso_snapshot_places | holdfast.sso.snapshot_places }}"
+_sso_snapshot_directories: "{{ _sso_snapshot_places | map(attribute='path') | select('abs') | list if _sso_takes_snapshots else [] }}"
+_sso_needs_rclone: "{{ _sso_takes_snapshots and _sso_snapshot_places | length > _sso_snapshot_directories | length }}"
+_sso_snapshot_leftovers: >-
+  {{ (([] if _sso_takes_snapshots else [_sso_snapshot_key]) + ([] if _sso_needs_rclone else [_sso_rclone_config]))
+     | select('in', __sso_configured.stdout_lines | map('regex_replace', '^.*  ', '') | list) | list }}
+
 _sso_server_keys_file: "{{ _sso_etc }}/tls/server-keys"
 _sso_has_own_certificates: "{{ sso_certificate_source | default('environment_ca') == 'files' }}"
 # The environment's CA marks the certificates of ssod. Without that CA or its key, the servers need a list of keys instead.

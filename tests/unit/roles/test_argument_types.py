@@ -33,7 +33,7 @@ CONVERTERS = {
     "bool": {"bool"},
     "int": {"int"},
     "float": {"float"},
-    "list": {"holdfast.sso.as_list"},
+    "list": {"holdfast.sso.as_list", "holdfast.sso.snapshot_places"},
     "dict": {"holdfast.sso.as_dict"},
 }
 # Filters whose output depends on the type of the value.

@@ -43,6 +43,28 @@ class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
         return self.exit_code != 0
 
 
+def run_module(name: str, /, check: bool = False, **options: t.Any) -> Outcome:
+    module = importlib.import_module(f"ansible_collections.holdfast.sso.plugins.modules.{name}")
+    arguments = {
+        "_ansible_check_mode": check,
+        "_ansible_diff": True,
+        **INVOCATION,
+        **options,
+    }
+    stdout = io.StringIO()
+    exit_code = -1
+    # An earlier test may have loaded Ansible's controller. The controller would intercept a module's warnings and print each only once.
+    as_managed_host = patch("ansible.module_utils._internal.is_controller", False)
+    # A real module has a process of its own, without the warnings of earlier ones.
+    without_warnings = patch.dict("ansible.module_utils.common.warnings._global_warnings", clear=True)
+    with as_managed_host, without_warnings, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
+        try:
+            module.main()
+        except SystemExit as exit_:
+            exit_code = int(exit_.code or 0)
+    return Outcome(stdout.getvalue(), exit_code)
+
+
 class Rig:
     """A fake ssod, its socket, and the modules that use it."""
 
@@ -53,28 +75,10 @@ class Rig:
         self.output = ""
 
     def run(self, name: str, /, check: bool = False, **options: t.Any) -> Outcome:
-        module = importlib.import_module(f"ansible_collections.holdfast.sso.plugins.modules.{name}")
-        arguments = {
-            "socket": self.socket_path,
-            "_ansible_check_mode": check,
-            "_ansible_diff": True,
-            **INVOCATION,
-            **options,
-        }
-        stdout = io.StringIO()
-        exit_code = -1
-        # An earlier test may have loaded Ansible's controller. The controller would intercept a module's warnings and print each only once.
-        as_managed_host = patch("ansible.module_utils._internal.is_controller", False)
-        # A real module has a process of its own, without the warnings of earlier ones.
-        without_warnings = patch.dict("ansible.module_utils.common.warnings._global_warnings", clear=True)
-        with as_managed_host, without_warnings, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
-            try:
-                module.main()
-            except SystemExit as exit_:
-                exit_code = int(exit_.code or 0)
-        self.output += stdout.getvalue()
+        outcome = run_module(name, check=check, **{"socket": self.socket_path, **options})
+        self.output += outcome.output
         self.ssod.assert_matches_openapi()
-        return Outcome(stdout.getvalue(), exit_code)
+        return outcome
 
     def assert_idempotent(self, name: str, /, **options: t.Any) -> tuple[Outcome, Outcome]:
         """Run the module in check mode and then normally, and both once more. Only the first normal run changes anything, and check mode

@@ -1,0 +1,151 @@
+#!/usr/bin/python
+
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Makes the directories for snapshots writable for ssod. It never takes a directory that somebody else uses."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+---
+module: snapshot_directories
+short_description: "Internal: make the directories for snapshots writable for ssod"
+version_added: 0.2.0
+author:
+  - Holdfast maintainers (!UNKNOWN)
+description:
+  - Creates a missing directory if its parent exists. Gives a directory to O(user) if it is empty and belongs to root.
+  - Leaves every other directory as it is, and warns if O(user) cannot write to it. It also leaves a directory alone if C(/etc/fstab) has
+    a file system for it that is not mounted, because snapshots would then fill the host's own disk.
+options:
+  paths:
+    description: The directories.
+    type: list
+    elements: path
+    required: true
+  user:
+    description: The Unix user of C(ssod).
+    type: str
+    default: ssod
+  fstab:
+    description: The file that lists the host's file systems.
+    type: path
+    default: /etc/fstab
+attributes:
+  check_mode:
+    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
+    support: full
+  diff_mode:
+    description: In diff mode, the task shows which directories it gives to O(user).
+    support: full
+"""
+
+EXAMPLES = r"""
+- name: Let ssod write to the directories for snapshots
+  holdfast.sso.snapshot_directories:
+    paths: [/mnt/backup/holdfast]
+"""
+
+RETURN = r"""
+needs_restart:
+  description: Whether a directory is read-only for the running C(ssod), because it did not exist when C(ssod) started.
+  returned: success
+  type: bool
+"""
+
+import os
+import pwd
+import re
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+SPEC: dict[str, t.Any] = {
+    "paths": {"type": "list", "elements": "path", "required": True},
+    "user": {"type": "str", "default": "ssod"},
+    "fstab": {"type": "path", "default": "/etc/fstab"},
+}
+
+
+def read_mount_points(fstab: str) -> list[str]:
+    if not os.path.exists(fstab):
+        return []
+    with open(fstab, encoding="utf-8", errors="replace") as stream:
+        rows = [line.split() for line in stream if not line.lstrip().startswith("#")]
+    points = [re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), row[1]) for row in rows if len(row) > 1]
+    return [point for point in points if point.startswith("/")]
+
+
+def find_unmounted(module: AnsibleModule, path: str) -> str | None:
+    """The mount point above or at `path` on which a file system should be mounted, but is not."""
+    for point in map(os.path.normpath, read_mount_points(module.params["fstab"])):
+        is_above = any(os.path.commonpath([each, point]) == point for each in (path, os.path.realpath(path)))
+        # os.path.ismount does not see a bind mount.
+        if is_above and module.run_command(["mountpoint", "--quiet", point])[0] != 0:
+            return point
+    return None
+
+
+def is_writable(module: AnsibleModule, path: str) -> bool:
+    return bool(module.run_command(["runuser", "-u", module.params["user"], "--", "test", "-d", path, "-a", "-w", path, "-a", "-x", path])[0] == 0)
+
+
+def find_obstacle(path: str, user: str) -> str | None:
+    """Why this module must not give the directory to the user."""
+    if not os.path.lexists(path):
+        parent = os.path.dirname(path)
+        return None if os.path.isdir(parent) else f"{parent} does not exist: mount or make it"
+    if os.stat(path).st_uid != 0 or set(os.listdir(path)) - {"lost+found"}:
+        return f"it has other content or another owner: let the user {user} write to it, or name a new directory in it"
+    return None
+
+
+def prepare_directory(module: AnsibleModule, path: str) -> tuple[bool, str | None]:
+    """Returns whether the directory was or would be changed, and why ssod cannot use it."""
+    user = pwd.getpwnam(module.params["user"])
+    unmounted = find_unmounted(module, path)
+    if unmounted:
+        return False, f"{unmounted} is not mounted: mount it"
+    if is_writable(module, path):
+        return False, None
+    changed = False
+    try:
+        obstacle = find_obstacle(path, user.pw_name)
+        if obstacle or module.check_mode:
+            return not obstacle, obstacle
+        if not os.path.exists(path):
+            os.mkdir(path, 0o700)
+            changed = True
+        os.chown(path, user.pw_uid, user.pw_gid)
+    except OSError as error:
+        return changed, f"{error.strerror}: make it a directory to which the user {user.pw_name} can write"
+    return True, None if is_writable(module, path) else f"the user {user.pw_name} may not enter a directory above it: allow that"
+
+
+def is_read_only_for(process: str, path: str) -> bool:
+    """Whether only the sandbox of this process keeps it from writing there."""
+    try:
+        inside, outside = (os.statvfs(root + os.path.realpath(path)).f_flag & os.ST_RDONLY for root in (f"/proc/{process}/root", ""))
+    except OSError:
+        return False  # there is no such process or directory
+    return bool(inside and not outside)
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    process = module.run_command(["systemctl", "show", "--property", "MainPID", "--value", "ssod.service"])[1].strip() or "0"
+    taken, needs_restart = [], False
+    for path in module.params["paths"]:
+        changed, problem = prepare_directory(module, path)
+        taken += [path] if changed else []
+        if problem:
+            module.warn(f"ssod on {os.uname().nodename} cannot write snapshots to {path}: {problem}, then run this again")
+        else:
+            needs_restart |= is_read_only_for(process, path if os.path.exists(path) else os.path.dirname(path))
+    module.exit_json(changed=bool(taken), needs_restart=needs_restart, diff={"before": {}, "after": dict.fromkeys(taken, module.params["user"])})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,46 @@
+---
+# The role master makes the key for snapshots, because that needs the passphrase of the backups.
+- name: Remove the files for snapshots that this server does not need
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: "{{ _sso_snapshot_leftovers }}"
+
+- name: Let ssod write to the directories for snapshots
+  holdfast.sso.snapshot_directories:
+    paths: "{{ _sso_snapshot_directories }}"
+    user: "{{ _sso_user }}"
+  timeout: 60  # a network file system may not answer
+  register: __sso_snapshot_directories
+  when: _sso_snapshot_directories | length > 0
+
+- name: Install rclone
+  ansible.builtin.apt:
+    name: rclone
+    state: present
+    install_recommends: false
+  register: __sso_packages
+  when: _sso_needs_rclone and 'there is rclone' not in __sso_configured.stdout_lines
+  failed_when: __sso_packages is failed and __sso_packages.msg is not search('No package matching|Unable to fetch')
+
+- name: Install rclone if it was missing or outdated in the old package lists
+  ansible.builtin.apt:
+    name: rclone
+    state: present
+    update_cache: true
+    install_recommends: false
+  register: __sso_packages_again
+  when: __sso_packages.msg | default('') is search('No package matching|Unable to fetch')
+  # In check mode, apt does not fetch package lists, and may not find a package on a clean host. This only means that it would be installed.
+  failed_when: __sso_packages_again is failed and not (ansible_check_mode and 'No package matching' in __sso_packages_again.msg)
+  changed_when: __sso_packages_again is changed or 'No package matching' in __sso_packages_again.msg | default('')
+
+- name: Install the configuration of rclone
+  holdfast.sso.secret_copy:
+    src: "{{ _sso_rclone_source }}"
+    dest: "{{ _sso_rclone_config }}"
+    owner: root
+    group: "{{ _sso_user }}"
+    mode: "0640"
+  register: __sso_rclone_config
+  when: _sso_needs_rclone

@@ -1,0 +1,81 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which directories the module gives to the user of ssod, and which it leaves alone."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import tempfile
+import typing as t
+
+import pytest
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Outcome, run_module
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("root")]
+USER = "nobody"
+
+
+@pytest.fixture
+def parent() -> t.Iterator[pathlib.Path]:
+    """Other users may not enter tmp_path."""
+    with tempfile.TemporaryDirectory() as directory:
+        os.chmod(directory, 0o755)
+        yield pathlib.Path(directory)
+
+
+def prepare(parent: pathlib.Path, name: str, check: bool = False) -> Outcome:
+    return run_module("snapshot_directories", check=check, paths=[str(parent / name)], user=USER, fstab=str(parent / "fstab"))
+
+
+def test_a_missing_directory_is_predicted_then_made_once(parent: pathlib.Path) -> None:
+    assert prepare(parent, "place", check=True).changed
+    assert not (parent / "place").exists()
+    assert prepare(parent, "place").changed
+    assert ((parent / "place").owner(), (parent / "place").stat().st_mode & 0o777) == (USER, 0o700)
+    again = prepare(parent, "place")
+    assert not again.changed
+    assert "warnings" not in again
+
+
+def test_a_new_file_system_is_taken(parent: pathlib.Path) -> None:
+    (parent / "place/lost+found").mkdir(parents=True)
+    assert prepare(parent, "place").changed
+    assert (parent / "place").owner() == USER
+
+
+def test_a_directory_with_other_content_keeps_its_owner(parent: pathlib.Path) -> None:
+    (parent / "place/photos").mkdir(parents=True)
+    outcome = prepare(parent, "place")
+    assert (outcome.changed, (parent / "place").owner()) == (False, "root")
+    assert "other content" in outcome.output
+
+
+def test_an_empty_directory_of_another_user_keeps_its_owner(parent: pathlib.Path) -> None:
+    """On a shared file system, two servers whose users have different ids would take it from each other in every run."""
+    (parent / "place").mkdir()
+    os.chown(parent / "place", 4242, 4242)
+    assert not prepare(parent, "place").changed
+    assert (parent / "place").stat().st_uid == 4242
+
+
+def test_no_directory_is_made_below_a_missing_one(parent: pathlib.Path) -> None:
+    assert f"{parent}/nas does not exist" in prepare(parent, "nas/place").output
+    assert not (parent / "nas").exists()
+
+
+@pytest.mark.parametrize("name", ["my nas", "my nas/place"])
+def test_a_mount_point_without_its_file_system_is_left_alone(parent: pathlib.Path, name: str) -> None:
+    (parent / "my nas").mkdir()
+    (parent / "fstab").write_text(f"# a comment\n/dev/vda / ext4 defaults 0 1\nnas:/backup {parent}/my\\040nas nfs defaults 0 0\n")
+    assert f"{parent}/my nas is not mounted" in prepare(parent, name).output
+    assert ((parent / "my nas").owner(), list((parent / "my nas").iterdir())) == ("root", [])
+
+
+def test_a_file_in_its_place_is_reported(parent: pathlib.Path) -> None:
+    (parent / "place").touch()
+    outcome = prepare(parent, "place")
+    assert not outcome.changed
+    assert "Not a directory" in outcome.output
