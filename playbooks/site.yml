@@ -111,11 +111,18 @@
       ansible.builtin.include_role:
         name: holdfast.sso.monitoring
 
-- name: Report the hosts that were left out
+- name: Report what you must know, and the hosts that were left out
   hosts: *environment
+  become: true
   strategy: linear
   gather_facts: false
+  vars: *fast
   tasks:
+    - name: Report what you must know
+      ansible.builtin.include_role:
+        name: holdfast.sso.master
+        tasks_from: summary
+
     - name: Report the hosts that were left out
       ansible.builtin.import_role:
         name: holdfast.sso.server

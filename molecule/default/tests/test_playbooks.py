@@ -2,17 +2,37 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
-from support.environment import Environment
+from support.environment import Environment, Run
+from support.leaks import passphrase_backups
 from support.report import Report
 
 VERBOSE = ("-vvv", "--diff")
 
 
-def test_check_mode_predicts_no_change_on_a_converged_host(env: Environment) -> None:
-    assert env.run_playbook("site", "--check", *VERBOSE).changed == 0
+@pytest.fixture(scope="module")
+def check_run(env: Environment) -> Run:
+    return env.run_playbook("site", "--check", *VERBOSE)
+
+
+def test_check_mode_predicts_no_change_on_a_converged_host(check_run: Run) -> None:
+    assert check_run.changed == 0
+
+
+def test_site_ends_with_what_a_person_must_know(env: Environment, check_run: Run) -> None:
+    summary = check_run.output.partition("SUMMARY of environment")[2]
+    end = env.ssh("sso1", "date -u +%F -d \"$(openssl x509 -in /etc/ssod/tls/server.pem -noout -enddate | cut -d= -f2)\"").strip()
+    files = [env.state / "control/pki", env.state / "control/backup/passphrase", passphrase_backups(env)[-1]]
+    lines = ["server sso1: works", "/srv/snapshots %h: works", "Outside these hosts: not known", "Notified of problems: NOBODY", f"to expire: {end}"]
+    assert [each for each in [*map(str, files), *lines] if each not in summary] == []
+
+
+def test_the_key_for_snapshots_is_not_shown(env: Environment, check_run: Run) -> None:
+    (recipient,) = json.loads(env.ssh("sso1", "cat /etc/ssod/snapshot-key.json"))["recipients"]
+    assert recipient not in check_run.output
 
 
 @pytest.mark.parametrize("playbook", ["site", "backup_secret", "status"])

@@ -21,12 +21,9 @@
 
 - name: Announce the new passphrase
   ansible.builtin.debug:
-    msg:
-      - "A PASSPHRASE FOR BACKUPS WAS MADE: {{ _sso_backup_passphrase_file }} on this control node."
-      - With it and a backup, anybody can read every secret. Without them, all secrets are lost when the last server is lost.
-      - >-
-        Put a copy into your password manager or safe now, apart from the backups in {{ _sso_backup_dir }}{{
-        '. The file is encrypted: ansible-vault view ' ~ _sso_backup_passphrase_file if __sso_passphrase.encrypted else '' }}.
+    msg: >-
+      A PASSPHRASE FOR BACKUPS WAS MADE: {{ _sso_backup_passphrase_file }} on this control node. Put a copy into your password manager or safe,
+      apart from the backups{{ '. To read it: ansible-vault view ' ~ _sso_backup_passphrase_file if __sso_passphrase.encrypted else '' }}
   run_once: true
-  # Show this at once, and not in a handler at the end: people must read it before the role makes the backup.
+  # This is not a handler, because people must read it even if the run fails later. And only site.yml ends with a summary.
   when: __sso_passphrase is changed # noqa: no-handler
