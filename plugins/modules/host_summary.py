@@ -122,7 +122,7 @@ def has_untried_place(status: Fields) -> bool:
     """Other servers do not count, because one that is down would delay every run."""
     own = f"server {status['server']['name']}"
     places = [place for place in status["snapshots"]["places"] if place["kind"] != "server" or place["name"] == own]
-    return any(not place["snapshot"] and not place["error"] for place in places)
+    return not places or any(not place["snapshot"] and not place["error"] for place in places)
 
 
 def read_server(module: SsoModule) -> Fields:

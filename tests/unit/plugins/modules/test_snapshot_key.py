@@ -55,7 +55,8 @@ def test_neither_the_passphrase_nor_the_key_is_left_or_shown(tmp_path: pathlib.P
 def test_a_failure_keeps_the_old_key(tmp_path: pathlib.Path) -> None:
     master = Server(tmp_path)
     master.key.write_text(json.dumps({"backup": BACKUP}))
-    assert "no key for snapshots was made" in master.run(backup=NEWER_BACKUP, recipients=["age1wrong"])["msg"]
+    assert "no key for snapshots was made: " in (message := master.run(backup=NEWER_BACKUP, recipients=["age1wrong"])["msg"])
+    assert "not an age public key" in message
     assert master.run()["backup"] == BACKUP
 
 
