@@ -19,7 +19,7 @@ def saved_snapshot(env: Environment) -> str | None:
 
 def test_a_change_is_saved_in_a_snapshot_that_the_backups_passphrase_opens(env: Environment) -> None:
     before, name = wait_for(lambda: saved_snapshot(env), "everything is saved"), f"saved-{secrets.token_hex(4)}"
-    env.api("sso1", "PUT", f"/v1/applications/{name}", {"enabled": True, "users": [], "fields": []})
+    env.api("sso1", "PUT", f"/v1/applications/{name}", {"enabled": True, "users": ["user:root"], "fields": []})
     snapshot = wait_for(lambda: (found := saved_snapshot(env)) != before and found, "the change is saved")
     unpack = f"""set -e; cd "$(mktemp -d -p /run)"; trap 'rm -r "$PWD"' EXIT; umask 077; cat >passphrase
         ssoctl snapshot unpack {shlex.quote(f"{DIRECTORY}/{snapshot}")} --output unpacked --passphrase-file passphrase >&2

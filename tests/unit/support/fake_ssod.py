@@ -197,6 +197,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "standbys": None,
             "takeovers": None,
             "rollback": None,
+            "snapshots": None,
             "rights": {"checked": True, "ever_checked": True, "rejected": len(self.state["unsigned"]), "sentence": None},
         }
 
