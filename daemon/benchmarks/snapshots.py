@@ -1,0 +1,127 @@
+"""Measures snapshots of 1,000,000 mappings on PostgreSQL: their time and memory, and how much they slow down reads.
+
+docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-snapshots.json. Exit code 1: a
+target was missed. 2: the measurement failed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import sys
+import time
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+
+HERE = Path(__file__).parent
+REPOSITORY = HERE.parents[1]
+sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
+
+import on_postgres  # noqa: E402
+from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
+from postgres import Postgres  # noqa: E402
+from processes import resident_mb  # noqa: E402
+from rotation import Reader, filled_server  # noqa: E402
+from servers import Server  # noqa: E402
+from snapshot_fixtures import places_of, set_password, unpack, with_snapshots  # noqa: E402
+from waiting import wait_for  # noqa: E402
+
+SAMPLE_EVERY = 0.05
+QUIET_SECONDS = 20
+_FILL_HISTORY = """
+INSERT INTO history SELECT 'people', 'mapping', principal, 1, 1700000000000000 + row_number() OVER (), 'create', NULL, NULL,
+    'user:root', 'm1', 'password' FROM mapping;
+ANALYZE;
+"""
+
+
+@contextlib.contextmanager
+def master_and_standby(root: Path, postgres: Postgres, count: int) -> Iterator[Server]:
+    with filled_server(root, postgres, count) as master:
+        url = tomllib.loads(master.config.read_text())["database"]["url"]
+        postgres.execute(_FILL_HISTORY, url.partition("@/")[2].partition("?")[0])
+        standby = Server(root, master.authority, "m2", url)
+        standby.enrol(through=master)
+        master.stop()
+        try:
+            for server in (standby, master):
+                with_snapshots("interval = 1")(server)
+                server.start()
+            wait_for(lambda: master.status()["mastership"] == "active", "m1 is the master again")
+            yield master
+        finally:
+            standby.stop()
+
+
+def workers_mb(server: Server) -> list[float]:
+    """The memory of each process that ssod has started."""
+    assert server.process is not None
+    sizes = []
+    for pid in Path(f"/proc/{server.process.pid}/task/{server.process.pid}/children").read_text().split():
+        with contextlib.suppress(OSError, StopIteration):  # it has just ended
+            sizes.append(resident_mb(int(pid)))
+    return sizes
+
+
+def wait_for_worker(master: Server) -> float:
+    while not workers_mb(master):
+        time.sleep(SAMPLE_EVERY)  # nothing reports that a process has started
+    return time.monotonic()
+
+
+def follow_snapshot(master: Server) -> float:
+    """Wait until both servers have the snapshot that has just begun. Returns the greatest memory of a worker."""
+    before, largest = {each["snapshot"] for each in places_of(master).values()}, 0.0
+    while (sizes := workers_mb(master)) or any(each["snapshot"] in before for each in places_of(master).values()):
+        largest = max([largest, *sizes])
+        time.sleep(SAMPLE_EVERY)  # between two samples
+    return largest
+
+
+def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
+    starts, seconds, memory, usual, during = [], [], [], [], []
+    with master_and_standby(root, postgres, count) as master:
+        for number in range(rounds):
+            log(f"round {number + 1} of {rounds}")
+            starts.append(wait_for_worker(master))
+            with Reader(master) as busy:
+                memory.append(follow_snapshot(master))
+            seconds.append(time.monotonic() - starts[-1])
+            set_password(master, str(number))
+            with Reader(master) as quiet:
+                time.sleep(min(QUIET_SECONDS, 3 * seconds[-1]))  # the reader measures during this time
+            usual.append(quiet.p99_ms())
+            during.append(busy.p99_ms())
+        starts.append(wait_for_worker(master))
+        file = master.root / "snapshots" / places_of(master)["server m1"]["snapshot"]
+        follow_snapshot(master)
+        log("unpacking")
+        began = time.monotonic()
+        unpack(file, root / "unpacked")
+        unpacked = time.monotonic() - began
+    cycles = [later - earlier for earlier, later in zip(starts, starts[1:], strict=False)]
+    shares = [100 * busy / cycle for busy, cycle in zip(seconds, cycles, strict=True)]
+    return [
+        single_figure(f"a snapshot of {count:,} mappings, with its copies", "s", seconds),
+        single_figure("from one snapshot to the next", "s", cycles),
+        single_figure("share of the time", "%", shares, Limit(below=10)),
+        compared_figure("a read of a configuration meanwhile", "p99 ms", during, "between snapshots", usual, Limit(below=2)),
+        single_figure("memory of the process that makes it", "MB", memory),
+        single_figure("size of the file", "MB", [file.stat().st_size / 1e6]),
+        single_figure("`ssoctl snapshot unpack`", "s", [unpacked]),
+    ]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quick", action="store_true", help="a tenth of the mappings, one round: two minutes")
+    parser.add_argument("--report", type=Path, default=REPOSITORY / "reports" / "benchmark-snapshots.json")
+    options = parser.parse_args()
+    postgres = Postgres()
+    count, rounds = (100_000, 1) if options.quick else (1_000_000, 2)
+    return on_postgres.run(postgres, lambda root: measure(root, postgres, count, rounds), options.report, quick=options.quick)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
