@@ -14,7 +14,7 @@ import pytest
 from postgres import free_port
 from servers import Fleet, Server
 from snapshot_fixtures import create, place, places_of, private_file, set_password, ssoctl, unpack, wait_until_saved, with_snapshots
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 FleetFactory = Callable[..., Fleet]
 S3_SECRET = "the-secret-of-the-bucket"
@@ -93,7 +93,7 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
     status = ssoctl("snapshot", "status", server=plain)
     assert (status.returncode, sentence in status.stderr, "No such file or directory" in status.stdout) == (5, True, True)
     assert "SNAPSHOT OVERDUE" in ssoctl("status", server=plain).stdout
-    health = ssoctl("check-health", server=plain)
+    health = ssoctl("check-health", "--certificate-days", "0", server=plain)
     assert (health.returncode, sentence in health.stdout, " unsaved=" in health.stdout) == (1, True, True)
     page = plain.ok("GET", "/v1/page")
     assert (page["level"], [sentence in each for each in page["concerns"]]) == ("warning", [True])
@@ -112,13 +112,17 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
     share.mkdir()
     wait_until_saved(plain, str(share))
     wait_for(lambda: len(sent()) == 2, "the end of the event is sent")
-    assert ssoctl("check-health", server=plain).returncode == 0
+    assert ssoctl("check-health", "--certificate-days", "0", server=plain).returncode == 0
 
 
 @pytest.mark.slow
 @pytest.mark.needs("rclone")
-def test_silent_and_refusing_places_delay_nothing_and_show_no_credential(fleet: FleetFactory, tmp_path: Path) -> None:
+def test_silent_and_refusing_places_delay_nothing_and_show_no_credential(
+    fleet: FleetFactory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("AWS_CA_BUNDLE", raising=False)  # with this variable, rclone 1.60 refuses every S3 remote
     with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(LIMIT)
         config = private_file(
             tmp_path / "rclone.conf",
             f"[silent]\ntype = s3\nprovider = Other\nendpoint = http://127.0.0.1:{silent.getsockname()[1]}\n"
@@ -141,7 +145,7 @@ def test_silent_and_refusing_places_delay_nothing_and_show_no_credential(fleet: 
 
         master.stop(signal.SIGTERM)
         with upload:
-            upload.settimeout(30)
+            upload.settimeout(LIMIT)
             while upload.recv(1 << 16):  # rclone ends with ssod
                 pass
 

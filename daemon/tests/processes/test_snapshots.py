@@ -64,7 +64,7 @@ def test_snapshot_has_all_rows_and_a_new_server_reads_them(
     master = fleet("m1", url=empty_url, prepare=with_snapshots())["m1"]
     set_password(master, "old")
     set_password(master, 'new "ü\U0001f600\n')
-    master.ok("PUT", "/v1/applications/people", {"type": "individual", "enabled": True, "fields": [{"name": "password"}]})
+    master.ok("PUT", "/v1/applications/people", {"type": "individual", "fields": [{"name": "password"}]})
     master.ok("PUT", "/v1/applications/people/mappings/user:ann", {"external_id": "änn"})
     name, _ = create(master)
 
@@ -159,7 +159,7 @@ def test_each_step_of_a_rotation_is_saved_without_waiting_for_the_interval(fleet
     back_up(master)
     switched = snapshot_after(lambda: master.ok("POST", "/v1/secret/rotation/switch", {}))
     assert switched["current_key_id"] == master.status()["key_id"] != old
-    snapshot_after(lambda: command("rotate", "--yes"))
+    snapshot_after(lambda: master.ok("POST", "/v1/secret/rotation/renew", {}))
     assert snapshot_after(lambda: command("prune", "--yes"))["key_ids"] == [master.status()["key_id"]]
 
 

@@ -33,6 +33,7 @@ PACKAGES = {
     "postgres": "postgresql",
     "prometheus-alertmanager": "prometheus-alertmanager",
     "promtool": "prometheus",
+    "rclone": "rclone",
     "softhsm2-util": "softhsm2",
     "zstd": "zstd",
 }
