@@ -147,6 +147,17 @@ tests:
         eval_time: 3m
         exp_samples: [{labels: '{environment="database"}', value: 1}, {labels: '{environment="disk"}', value: 1}]
 
+  - name: an overdue place is reported once, although all servers report it
+    interval: 3s
+    input_series:
+      - {series: 'ssod_snapshot_overdue{environment="prod",server="m1",place="offsite:"}', values: "0x9 1x20"}
+      - {series: 'ssod_snapshot_overdue{environment="prod",server="s1",place="offsite:"}', values: "0x9 1x20"}
+      - {series: 'ssod_snapshot_overdue{environment="well",server="m1",place="offsite:"}', values: "0x30"}
+    promql_expr_test:
+      - expr: count by (environment) (ALERTS{alertname="SsoSnapshotsOverdue", alertstate="firing"})
+        eval_time: 60s
+        exp_samples: [{labels: '{environment="prod"}', value: 1}]
+
   - name: a rejected row is reported after ten seconds, even if only one plain server knows it
     interval: 3s
     input_series:

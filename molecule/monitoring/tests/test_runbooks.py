@@ -205,6 +205,18 @@ def test_secret_old(env: Environment, master: str, runbook: OpenRunbook) -> None
     assert env.server(master)["key_id"] != before
 
 
+def test_snapshots_overdue(env: Environment, master: str, alerts: Alerts, runbook: OpenRunbook) -> None:
+    """The alert would take 15 minutes, so the master gets a shorter limit, which the runbook's site.yml takes back."""
+    with alerts.expect_firing("SsoSnapshotsOverdue"):
+        env.ssh(master, "rm /etc/ssod/snapshot-key.json && sed -i 's/^overdue_after = .*/overdue_after = 1/' /etc/ssod/ssod.toml")
+        env.ssh(master, "systemctl restart ssod")
+    with runbook("snapshots-overdue") as book:
+        book.run(master, {"ssoctl snapshot status": 5})
+        book.run(master)
+        book.run(master)
+    alerts.wait_until_false("SsoSnapshotsOverdue")
+
+
 def test_database_lost(env: Environment, master: str, runbook: OpenRunbook) -> None:
     env.ssh(DATABASE, f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
     tables = env.sql(DATABASE, "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'")

@@ -172,10 +172,20 @@ function showEnvironment(page) {
     ["epoch", String(known.epoch)],
     ["current key id", known.current_key_id ?? "none: there is no master secret yet"],
     ["backup", backup ? moment(backup, `verified, at ${known.backup_place || "an unnamed place"}: `) : `${SIGNS.warning} none verified`],
+    ...snapshots(status),
     ...takeovers(status),
     ["SSO", known.disabled_at ? moment(known.disabled_at, `${SIGNS.warning} disabled everywhere since `) : "enabled"],
     ["environment", known.id],
   ]);
+}
+
+function snapshots(status) {
+  return (status.snapshots?.places ?? []).map((place) => {
+    const saved = place.taken_at ? `saved up to ${clock(place.taken_at)}` : "no snapshot yet";
+    const unsaved = place.unsaved_seconds === null ? "no change since" : `a change has been unsaved for ${age(place.unsaved_seconds * 1000)}`;
+    const sign = place.overdue || place.error ? `${SIGNS.warning} ` : "";
+    return ["snapshot", `${sign}${place.name}: ${saved}, ${unsaved}${place.error ? ` (${place.error})` : ""}`];
+  });
 }
 
 function takeovers({ takeovers: known, standbys }) {
