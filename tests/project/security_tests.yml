@@ -97,6 +97,12 @@ the backup of the master secret:
   cannot:
     - security/test_stolen_files.py::test_backup_shows_key_ids_and_the_reminder_and_opens_only_with_its_key
     - processes/test_backup.py::test_wrong_passphrase_is_not_reported_as_a_damaged_backup
+a snapshot, or write access to its place:
+  can:
+    - snapshots/test_snapshot_file.py::test_bad_file_is_refused_with_its_cause_and_the_good_one_before_it
+    - snapshots/test_snapshot_file.py::test_wrong_key_names_the_environment
+  cannot:
+    - processes/test_snapshots.py::test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented
 an export, or a dump of the database:
   can:
     - security/test_powers_of_roles.py::test_export_shows_names_and_lets_an_administrator_read_a_replaced_value
