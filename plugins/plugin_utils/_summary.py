@@ -130,7 +130,7 @@ def _outside(places: t.Sequence[Fields]) -> str:
     remotes = [place for place in filled if place["kind"] == "rclone"]
     names = ", ".join(place["name"] + (" (not up to date)" if place["error"] or place["overdue"] else "") for place in remotes or filled)
     if remotes:
-        return f"Outside these hosts: {names}, unless rclone's remote is one of them"
+        return f"Outside these hosts: {names}, if the remote is another machine"
     return f"Outside these hosts: not known. Only if {names} is storage of another machine, or you copy it to one"
 
 

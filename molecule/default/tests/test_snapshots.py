@@ -11,20 +11,25 @@ from support.waiting import wait_for
 DIRECTORY = "/srv/snapshots %h"
 
 
-def saved_snapshot(env: Environment) -> str | None:
-    """The newest snapshot in the directory, if it has every change."""
+def newest_snapshot(env: Environment) -> str | None:
     (place,) = [place for place in env.status("sso1")["snapshots"]["places"] if place["name"] == DIRECTORY]
-    return place["snapshot"] if place["unsaved_seconds"] is None else None
+    return place["snapshot"]
 
 
 def test_a_change_is_saved_in_a_snapshot_that_the_backups_passphrase_opens(env: Environment) -> None:
-    before, name = wait_for(lambda: saved_snapshot(env), "everything is saved"), f"saved-{secrets.token_hex(4)}"
+    seen, name = {newest_snapshot(env)}, f"saved-{secrets.token_hex(4)}"
+
+    def is_saved() -> bool:
+        if (snapshot := newest_snapshot(env)) in seen:
+            return False
+        seen.add(snapshot)
+        unpack = f"""set -e; cd "$(mktemp -d -p /run)"; trap 'rm -r "$PWD"' EXIT; umask 077; cat >passphrase
+            ssoctl snapshot unpack {shlex.quote(f"{DIRECTORY}/{snapshot}")} --output unpacked --passphrase-file passphrase >&2
+            cat unpacked/database.sqlite"""
+        return name.encode() in env.ssh_bytes("sso1", unpack, stdin=(env.state / "control/backup/passphrase").read_bytes())
+
     env.api("sso1", "PUT", f"/v1/applications/{name}", {"enabled": True, "users": ["user:root"], "fields": []})
-    snapshot = wait_for(lambda: (found := saved_snapshot(env)) != before and found, "the change is saved")
-    unpack = f"""set -e; cd "$(mktemp -d -p /run)"; trap 'rm -r "$PWD"' EXIT; umask 077; cat >passphrase
-        ssoctl snapshot unpack {shlex.quote(f"{DIRECTORY}/{snapshot}")} --output unpacked --passphrase-file passphrase >&2
-        grep -c {name} unpacked/database.sqlite"""
-    assert int(env.ssh("sso1", unpack, stdin=(env.state / "control/backup/passphrase").read_bytes())) > 0
+    wait_for(is_saved, "a new snapshot has the change")
     env.api("sso1", "DELETE", f"/v1/applications/{name}")
 
 

@@ -74,7 +74,7 @@ def test_summary_of_a_new_environment(summarize: Summarize) -> None:
 @pytest.mark.parametrize(
     ("places", "line"),
     [
-        ([place("s3:b", "rclone")], "Outside these hosts: s3:b, unless"),
+        ([place("s3:b", "rclone")], "Outside these hosts: s3:b, if the remote is another machine"),
         ([place("/mnt/nas", "directory")], "Outside these hosts: not known. Only if /mnt/nas is"),
         ([place("s3:b", "rclone", snapshot=None, error="access\ndenied")], "s3:b: FAILS (access denied); it has no snapshot yet\nOutside these hosts: NO COPY"),
         ([place("s3:b", "rclone", error="full")], "Outside these hosts: s3:b (not up to date)"),
