@@ -118,6 +118,8 @@ tests:
       - {series: 'ssod_info{environment="other",server="o2",key_id="cc"}', values: "1x30"}
       - {series: 'ssod_certificate_days_left{environment="prod",server="s1"}', values: "20x30"}
       - {series: 'ssod_certificate_days_left{environment="prod",server="m1"}', values: "21x30"}
+      - {series: 'ssod_certificate_not_renewed{environment="prod",server="m1"}', values: "1x30"}
+      - {series: 'ssod_certificate_not_renewed{environment="prod",server="s1"}', values: "0x30"}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="SsoServerDetached", alertstate="firing"}', eval_time: 7m}
       - expr: count by (alertname, server) (ALERTS{alertstate="firing"})
@@ -129,6 +131,7 @@ tests:
           - {labels: '{alertname="SsoDatabaseUnreachable", server="s1"}', value: 1}
           - {labels: '{alertname="SsoNotBackedUp", server="m1"}', value: 1}
           - {labels: '{alertname="SsoCertificateExpires", server="s1"}', value: 1}
+          - {labels: '{alertname="SsoCertificateNotRenewed", server="m1"}', value: 1}
           - {labels: '{alertname="SsoKeyIdsDiffer"}', value: 1}
 
   - name: a rollback of the database or of a server is reported once for its environment

@@ -130,6 +130,7 @@ class AlertService:
             summarize_takeovers(node.takeover.state),
             node.view.rollback.describe(node.keyring),
             self._overdue_snapshots(),
+            renewal_problem=node.certificate.renewal_problem,
         )
 
     def _has_master_stopped_confirming(self) -> bool:

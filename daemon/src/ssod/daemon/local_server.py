@@ -23,6 +23,7 @@ from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
+from ssod.node.renewal_watch import RenewalRepository, RenewalWatch
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.worker_client import ReEncryptionWorkerClient
@@ -40,6 +41,9 @@ class LocalServer:
         node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
         node.rights.set_checked(config.check_rights)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
+        self.renewal_watch = RenewalWatch(
+            node, config.tls.certificate, RenewalRepository(database), disk, resources.database_executor
+        )
         ssod_certificates = SsodCertificates(node, disk)
         ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys, is_checked=config.check_rights)
         self.peers = PeerClient(

@@ -40,6 +40,8 @@ MEMORY_CHECK_INTERVAL = 5.0
 RIGHTS_CHECK_INTERVAL = 15.0
 # Seconds between two reads of what the places for snapshots have saved. Each request for the status also reads this.
 SNAPSHOT_STATUS_INTERVAL = 15.0
+# Seconds between two checks whether a renewed certificate was refused.
+RENEWAL_CHECK_INTERVAL = 10.0
 
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
@@ -68,6 +70,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SNAPSHOT_STATUS_INTERVAL, snapshots.monitor.try_refresh)
     yield repeat_forever(rights.handle_news)
     yield repeat_forever(rights.follow_changes)
+    yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
     yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)
 

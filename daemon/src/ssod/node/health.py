@@ -167,6 +167,7 @@ class Health:
             node.view.rollback.describe(keyring),
             node.rights.describe(),
             node.seal.problem,
+            node.certificate.renewal_problem,
             node.view.ledger_problem,
         ]
         warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now), node.memory.problem]

@@ -44,12 +44,19 @@ class CertificateStatus:
     expires_at: datetime | None = None
     expiring_ca: str | None = None  # set if `expires_at` is that of a CA above the certificate, which expires earlier
     removal_message: str | None = None  # set if the certificate is revoked: this server was removed from the environment
+    renewal_problem: str | None = None  # set if a certificate of the user's own CA was not renewed
 
     def set_expiry(self, expires_at: datetime, ca_name: str | None = None) -> None:
         self.expires_at, self.expiring_ca = expires_at, ca_name
 
     def set_revoked(self, since: datetime | None) -> None:
         self.removal_message = server_removed_message(since) if since is not None else None
+
+    def set_renewal_problem(self, problem: str | None, warn: Callable[[str], None]) -> None:
+        """Checks repeat every few seconds, so `warn` is called only for a new problem."""
+        if problem is not None and problem != self.renewal_problem:
+            warn(problem)
+        self.renewal_problem = problem
 
     def has_expired(self, now: datetime) -> bool:
         return self.expires_at is not None and self.expires_at < now

@@ -38,6 +38,7 @@ class Certificate(ApiAnswer, frozen=True, kw_only=True):
     issuer: Sha256Hex | None = None
     authorities: list[Sha256Hex] = []
     revoked: bool = False
+    renewal_problem: str | None = None
 
 
 class Cache(ApiAnswer, frozen=True, kw_only=True):

@@ -79,6 +79,11 @@ class _NodeMetricsCollector(Collector):
                 node.health.certificate_warning() is not None,
             ),
             (
+                "ssod_certificate_not_renewed",
+                "Whether a certificate of your own CA was not renewed: this server's or, on the master, that of PostgreSQL.",
+                node.certificate.renewal_problem is not None,
+            ),
+            (
                 "ssod_certificate_revoked",
                 "Whether this server was removed: its certificate is refused.",
                 node.certificate.removal_message is not None,

@@ -99,6 +99,7 @@ class StatusPage(ServiceBase):
             node.rights.problems,
             node.ledger.has_checked_rights and not node.rights.is_checked,
             node.health.certificate_warning(),
+            node.certificate.renewal_problem,
             health_messages.secret_age_warning(node.keyring, node.clock.now()),
         )
         return "warning" if any(warnings) else "well"

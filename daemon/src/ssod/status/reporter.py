@@ -188,6 +188,7 @@ class StatusReporter(ServiceBase):
             issuer=certificate.issuer,
             authorities=list(certificate.authorities),
             revoked=self._node.certificate.removal_message is not None,
+            renewal_problem=self._node.certificate.renewal_problem,
         )
 
 

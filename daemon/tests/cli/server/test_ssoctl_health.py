@@ -165,6 +165,11 @@ def test_check_health_names_a_ca_that_expires_before_the_certificate(fake: FakeS
     assert "the CA Corp Root of its certificate has 3 days left: run rotate_ca.yml" in ssoctl("check-health").out
 
 
+def test_check_health_warns_of_a_certificate_that_was_not_renewed(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    fake.answers["GET /v1/status"] = healthy_status(certificate={"days_left": 29, "renewal_problem": "the file is empty"})
+    assert ssoctl("check-health").out.startswith("SSO WARNING - the file is empty")
+
+
 def test_check_health_reports_the_worst_problem_first(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/status"] = healthy_status(unfit=["x"], can_encrypt=False, sentence="detached: m1 lost")
     out = ssoctl("check-health").out

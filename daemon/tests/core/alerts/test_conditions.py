@@ -11,6 +11,7 @@ from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport,
 from ssod.core.alerts.kinds import (
     ALERT_AUDIT_UNAVAILABLE,
     ALERT_CERTIFICATE_EXPIRES,
+    ALERT_CERTIFICATE_NOT_RENEWED,
     ALERT_KEY_IDS_DIFFER,
     ALERT_MASTER_LOST,
     ALERT_MASTER_REPLACED,
@@ -60,6 +61,7 @@ def test_healthy_environment_has_no_active_events() -> None:
         (ALERT_NO_KEYRING, "m1"),
         (ALERT_AUDIT_UNAVAILABLE, "m1"),
         (ALERT_CERTIFICATE_EXPIRES, "m1"),
+        (ALERT_CERTIFICATE_NOT_RENEWED, "m1"),
         (ALERT_SERVER_DETACHED, "m1"),
         (ALERT_MASTER_LOST, ""),
         (ALERT_SERVER_DOWN, "m1"),
@@ -180,6 +182,7 @@ def test_server_reports_its_own_problems_without_the_database() -> None:
         (ALERT_AUDIT_UNAVAILABLE, "s1"),
     }
     assert evaluate(own, None)[ALERT_CERTIFICATE_EXPIRES, "s1"].value == "20"
+    assert active_alerts(PLAIN._replace(renewal_problem="a new key"), None) == {(ALERT_CERTIFICATE_NOT_RENEWED, "s1")}
     assert active_alerts(own._replace(certificate_days=21, lacks_keyring=False, is_unaudited=False), None) == set()
 
 

@@ -46,6 +46,7 @@ SERIES = {
     },
     "SsoRowsRejected": {'ssod_rows_rejected{environment="%s",server="s1"}': ("0", "1")},
     "SsoCertificateExpires": {'ssod_certificate_days_left{environment="%s",server="s1"}': ("90", "20")},
+    "SsoCertificateNotRenewed": {'ssod_certificate_not_renewed{environment="%s",server="s1"}': ("0", "1")},
     "SsoMasterReplaced": {
         'ssod_takeover_timestamp_seconds{environment="%s",server="m1"}': ("-1000", "1000000"),
         'ssod_master_active{environment="%s",server="m1"}': ("1", "1"),

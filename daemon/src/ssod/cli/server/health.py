@@ -110,6 +110,8 @@ def _rights_findings(status: Status) -> Iterator[HealthFinding]:
 
 def _certificate_health_findings(server: ThisServer, warning_days: int) -> Iterator[HealthFinding]:
     days_left, authority = server.certificate.days_left, server.certificate.expiring_authority
+    if server.certificate.renewal_problem:
+        yield HealthFinding(Health.WARNING, server.certificate.renewal_problem)
     if server.certificate.revoked:
         yield HealthFinding(Health.CRITICAL, "this server's certificate is revoked: it was removed")
     elif days_left < warning_days:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from ssod.core.alerts.kinds import (
     ALERT_AUDIT_UNAVAILABLE,
     ALERT_CERTIFICATE_EXPIRES,
+    ALERT_CERTIFICATE_NOT_RENEWED,
     ALERT_KEY_IDS_DIFFER,
     ALERT_KINDS,
     ALERT_MASTER_LOST,
@@ -56,6 +57,7 @@ class LocalAlertFacts(NamedTuple):
     takeovers: TakeoverSummary = TakeoverSummary()
     rollback: str | None = None
     overdue_snapshots: str | None = None
+    renewal_problem: str | None = None
 
 
 class LastServerReport(NamedTuple):
@@ -139,6 +141,8 @@ def _local_alert_conditions(
     yield AlertCondition(
         ALERT_CERTIFICATE_EXPIRES, local.server, days < thresholds.certificate_days, value=str(days), detail=detail
     )
+    renewal = local.renewal_problem
+    yield AlertCondition(ALERT_CERTIFICATE_NOT_RENEWED, local.server, renewal is not None, detail=renewal or "")
     if local.attached:
         yield AlertCondition(ALERT_SERVER_DETACHED, local.server, is_active=False)
     elif view is not None and has_active_master(view):  # if the master is lost, ALERT_MASTER_LOST reports it once for all servers

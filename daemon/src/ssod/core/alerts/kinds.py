@@ -42,6 +42,7 @@ ALERT_KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
 ALERT_ROLLED_BACK = "SsoRolledBack"
 ALERT_ROWS_REJECTED = "SsoRowsRejected"
 ALERT_CERTIFICATE_EXPIRES = "SsoCertificateExpires"
+ALERT_CERTIFICATE_NOT_RENEWED = "SsoCertificateNotRenewed"
 ALERT_SECRET_OLD = "SsoSecretOld"  # noqa: S105  the name of an event
 ALERT_MASTER_REPLACED = "SsoMasterReplaced"
 ALERT_TAKEOVERS_PAUSED = "SsoTakeoversPaused"
@@ -140,6 +141,13 @@ ALERT_KINDS = {
         "the certificate of {server} of {environment} expires in {value} days",
         "After that, all other servers refuse it.",
         "certificate-expires",
+    ),
+    ALERT_CERTIFICATE_NOT_RENEWED: AlertKind(
+        AlertSeverity.WARNING,
+        300,
+        "{server} of {environment} reports a certificate that was not renewed",
+        "The old certificate is used until it expires. `ssoctl status` on that server says what is wrong.",
+        "certificate-not-renewed",
     ),
     ALERT_SECRET_OLD: AlertKind(
         AlertSeverity.WARNING,
