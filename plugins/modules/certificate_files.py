@@ -85,15 +85,11 @@ EXAMPLES = r"""
 RETURN = r""" # """
 
 import datetime
-import os
-import re
-import shutil
-import subprocess
-import tempfile
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.holdfast.sso.plugins.module_utils._pki import validate
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.openssl import openssl_verify_errors
 
 SPEC: dict[str, t.Any] = {
     "certificate": {"type": "path", "required": True},
@@ -119,31 +115,11 @@ def check_certificate_files(options: t.Mapping[str, t.Any], read: t.Callable[[st
     errors = (
         unreadable
         or validate.certificate_errors(*files, requirements, datetime.datetime.now(datetime.timezone.utc))
-        or _openssl_verify_errors(files[0], files[2], requirements.usages)
+        or openssl_verify_errors(files[0], files[2], requirements.usages)
     )
     if errors:
         return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you provided cannot be used", *errors])}
     return {}
-
-
-def _openssl_verify_errors(certificate: validate.PemFile, ca_file: validate.PemFile, usages: t.Sequence[str]) -> list[str]:
-    """What else OpenSSL refuses, such as a name for which the CA must not issue certificates. Certificates are public, so they can be in temporary files."""
-    openssl = shutil.which("openssl")
-    if openssl is None:
-        return []
-    reasons = []
-    with tempfile.TemporaryDirectory(prefix="holdfast-") as directory:
-        paths = [os.path.join(directory, name) for name in ("certificate.pem", "ca.pem")]
-        for path, file in zip(paths, (certificate, ca_file)):
-            with open(path, "wb") as stream:
-                stream.write(file.content)
-        for usage in usages:
-            purpose = {"serverAuth": "sslserver", "clientAuth": "sslclient"}[usage]
-            command = [openssl, "verify", "-purpose", purpose, "-CAfile", paths[1], "-untrusted", paths[0], paths[0]]
-            process = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)  # noqa: S603
-            reasons += re.findall(r"^error \d+ at \d+ depth lookup: ?(.+)$", process.stdout + process.stderr, re.MULTILINE)
-    hint = " (its CA may certify only the names and addresses in its name constraints)"
-    return [f"OpenSSL refuses {certificate.path}: {reason}{hint if 'subtree' in reason else ''}" for reason in dict.fromkeys(reasons)]
 
 
 def _read_file_bytes(path: str) -> bytes:

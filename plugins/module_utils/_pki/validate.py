@@ -200,7 +200,9 @@ def _name_and_usage_errors(certificate: PemFile, leaf: t.Any, requirements: Cert
     # ssod has the same rule (name_problem in its core/crypto/cert_chain.py).
     if requirements.server_name and requirements.server_name.lower() not in [each.lower() for each in names]:
         errors.append(f"{path} is for {', '.join(names) or 'no DNS name'}, and the other servers know this host as {requirements.server_name}")
-    if requirements.database_login and common != requirements.database_login:
+    if requirements.database_login and not leaf.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME):
+        errors.append(f"{path} has no common name, by which PostgreSQL knows this host: have it issued with the common name {requirements.database_login}")
+    elif requirements.database_login and common != requirements.database_login:
         errors.append(f"the common name in {path} is {common}, but this host logs in to PostgreSQL as {requirements.database_login}")
     for address in requirements.reached_at:
         if not _certificate_covers_host(address, names, addresses):

@@ -18,3 +18,9 @@
     sso_certificate_group: postgres
     sso_certificate_python: /usr/bin/python3
     sso_certificate_takes_crl: true
+    _sso_renewal:
+      service: postgresql
+      # Pacemaker may run PostgreSQL instead of systemd. pg_ctl's status is 3 if PostgreSQL is stopped.
+      reload: [runuser, -u, postgres, --, sh, -c, '"$0" reload -D "$1" || { "$0" status -D "$1"; [ $? = 3 ]; }',
+               "{{ _sso_database_binaries }}/pg_ctl", "{{ _sso_cluster[2] }}"]
+      flag: "{{ _sso_database_configuration }}/conf.d/holdfast-not-renewed.conf"

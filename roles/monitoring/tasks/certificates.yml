@@ -13,4 +13,7 @@
     sso_certificate_owner: "{{ _sso_monitoring_user }}"
     sso_certificate_group: "{{ _sso_monitoring_user }}"
     sso_certificate_python: /usr/bin/python3
+    _sso_renewal:
+      # A host may monitor several environments, each with its own directory.
+      service: "prometheus-{{ (_sso_monitoring_tls | hash('sha256'))[:8] }}"
   when: __sso_monitoring_tls.stat.exists

@@ -86,7 +86,9 @@ argument_specs:
         description: File with the CA that signed the certificates of all hosts of the environment.
         type: path
       sso_certificate_files_remote:
-        description: Whether your certificate files are on the managed host. With C(false), they are on the control node.
+        description:
+          - Whether your certificate files are on the managed host, which then installs renewed files by itself. With C(false), they are on
+            the control node.
         type: bool
         default: true
       sso_certificate_directory:

@@ -7,6 +7,7 @@
       - "{{ sso_certificate_directory }}/server.pem"
       - "{{ sso_certificate_directory }}/ca.pem"
       - "{{ sso_certificate_directory }}/server-keys"  # the role server needs to know whether it exists
+      - "{{ _sso_renewal_files.timer }}"
       - "{{ _sso_certificate_key }}"
   register: __sso_found
   check_mode: false

@@ -2,6 +2,10 @@
 - name: Make sure that the environment's CA is on the control node
   ansible.builtin.import_tasks: authority.yml
 
+- name: Stop installing certificates of your own CA
+  ansible.builtin.include_tasks: renewal_remove.yml
+  when: _sso_renewal_files.timer in __sso_found.stdout
+
 - name: Check whether this host has the right key, certificate and CA
   ansible.builtin.import_tasks: issue.yml
   vars:

@@ -5,12 +5,17 @@
     key: "{{ _sso_certificate_sources.key }}"
     ca: "{{ _sso_certificate_sources.ca }}"
     remote: "{{ sso_certificate_files_remote }}"
-    server_name: "{{ omit if _sso_certificate_is_postgresql else inventory_hostname }}"
-    database_login: "{{ inventory_hostname if _sso_certificate_is_login else omit }}"
-    reached_at: "{{ _sso_certificate_reached_at }}"
-    usages: "{{ ['serverAuth', 'clientAuth'] if _sso_certificate_is_client else ['serverAuth'] }}"
+    server_name: "{{ _sso_certificate_requirements.server_name or omit }}"
+    database_login: "{{ _sso_certificate_requirements.database_login or omit }}"
+    reached_at: "{{ _sso_certificate_requirements.reached_at }}"
+    usages: "{{ _sso_certificate_requirements.usages }}"
   vars:
     ansible_python_interpreter: "{{ sso_certificate_python }}"
+
+# This comes before the copies. With its earlier settings, the host could install the earlier files again.
+- name: Let this host install renewed files by itself, if they are on it
+  ansible.builtin.include_tasks: "{{ 'renewal.yml' if sso_certificate_files_remote | bool else 'renewal_remove.yml' }}"
+  when: _sso_renewal.service != ''
 
 - name: Install your certificate and CA
   ansible.builtin.copy:

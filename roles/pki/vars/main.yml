@@ -75,6 +75,11 @@ _sso_certificate_reached_at: >-
                                   else '', true)
       or _sso_certificate_address] if _sso_certificate_is_postgresql
      else [_sso_certificate_address] if _sso_certificate_is_servers and groups['sso_monitoring'] | default([]) else [] }}
+_sso_certificate_requirements:
+  server_name: "{{ '' if _sso_certificate_is_postgresql else inventory_hostname }}"
+  database_login: "{{ inventory_hostname if _sso_certificate_is_login else '' }}"
+  reached_at: "{{ _sso_certificate_reached_at }}"
+  usages: "{{ ['serverAuth', 'clientAuth'] if _sso_certificate_is_client else ['serverAuth'] }}"
 # Addresses that move between the members of the cluster. The certificate of each member must contain them.
 _sso_certificate_floating: >-
   {{ [sso_database_address | default('', true), sso_cluster_address | default('', true)] | select | map('split', '/') | map('first')
@@ -83,6 +88,22 @@ _sso_certificate_floating: >-
 _sso_certificate_sans: >-
   {{ ['DNS:' ~ inventory_hostname, ansible_host | default(inventory_hostname), _sso_certificate_address] + _sso_certificate_floating
      + sso_certificate_names | holdfast.sso.as_list }}
+
+# The service whose renewed certificate a host installs by itself (files/renewal.py). The role that includes pki may set this, with the command
+# that reloads the service, and with `flag` for PostgreSQL. The event listener has no name here, because it needs a restart.
+_sso_renewal:
+  service: "{{ 'ssod' if _sso_certificate_is_servers else '' }}"
+  reload: [systemctl, try-reload-or-restart, ssod.service]
+_sso_renewal_unit: "holdfast-certificate-{{ _sso_renewal.service }}"
+_sso_renewal_library: /usr/local/lib/holdfast
+_sso_renewal_checks: ansible_collections/holdfast/sso/plugins/module_utils/_pki/
+_sso_renewal_program: >-
+  {{ dict(['certificates.py', 'validate.py', 'openssl.py'] | map('regex_replace', '^', role_path ~ '/../../plugins/module_utils/_pki/')
+          | product([_sso_renewal_checks])) | combine({'renewal.py': ''}) }}
+_sso_renewal_files:
+  json: "{{ _sso_renewal_library }}/{{ _sso_renewal.service }}.json"
+  service: "/etc/systemd/system/{{ _sso_renewal_unit }}.service"
+  timer: "/etc/systemd/system/{{ _sso_renewal_unit }}.timer"
 
 # The groups whose hosts have certificates of the environment's CA.
 _sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener]

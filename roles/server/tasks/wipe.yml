@@ -27,6 +27,11 @@
         enabled: false
       when: __sso_unit.stat.exists
 
+    - name: Stop installing renewed certificates
+      ansible.builtin.include_role:
+        name: holdfast.sso.pki
+        tasks_from: renewal_remove
+
     - name: Overwrite the secret files
       ansible.builtin.command:
         argv: [shred, --remove, "{{ item }}"]
