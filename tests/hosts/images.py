@@ -38,6 +38,8 @@ LAYERS: dict[str, tuple[str, ...]] = {
     "tokens": ("swtpm", "swtpm-tools", "tpm2-tools", "softhsm2"),
     # A client of the OpenBao API, as existing programs use it.
     "client": ("python3-hvac",),
+    # An ACME server for tests, and a client of it.
+    "acme": ("pebble", "certbot"),
     # No packages, but this checkout's ssod: see preinstalled.py.
     preinstalled.LAYER: (),
 }
