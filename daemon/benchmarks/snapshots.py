@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import itertools
 import sys
 import time
 import tomllib
@@ -100,7 +101,7 @@ def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Fig
         began = time.monotonic()
         unpack(file, root / "unpacked")
         unpacked = time.monotonic() - began
-    cycles = [later - earlier for earlier, later in zip(starts, starts[1:], strict=False)]
+    cycles = [later - earlier for earlier, later in itertools.pairwise(starts)]
     shares = [100 * busy / cycle for busy, cycle in zip(seconds, cycles, strict=True)]
     return [
         single_figure(f"a snapshot of {count:,} mappings, with its copies", "s", seconds),

@@ -155,11 +155,14 @@ tests:
     input_series:
       - {series: 'ssod_snapshot_overdue{environment="prod",server="m1",place="offsite:"}', values: "0x9 1x20"}
       - {series: 'ssod_snapshot_overdue{environment="prod",server="s1",place="offsite:"}', values: "0x9 1x20"}
-      - {series: 'ssod_snapshot_overdue{environment="well",server="m1",place="offsite:"}', values: "0x30"}
+      - {series: 'ssod_snapshot_overdue{environment="prod",server="m1",place="server m1"}', values: "0x30"}
+      - {series: 'ssod_snapshot_unsaved_seconds{environment="prod",server="m1",place="offsite:"}', values: "873+3x30"}
+      - {series: 'ssod_snapshot_unsaved_seconds{environment="prod",server="s1",place="offsite:"}', values: "873+3x30"}
+      - {series: 'ssod_snapshot_unsaved_seconds{environment="prod",server="m1",place="server m1"}', values: "5x30"}
     promql_expr_test:
-      - expr: count by (environment) (ALERTS{alertname="SsoSnapshotsOverdue", alertstate="firing"})
+      - expr: count by (place) (ALERTS{alertname="SsoSnapshotsOverdue", alertstate="firing"})
         eval_time: 60s
-        exp_samples: [{labels: '{environment="prod"}', value: 1}]
+        exp_samples: [{labels: '{place="offsite:"}', value: 1}]
 
   - name: a rejected row is reported after ten seconds, even if only one plain server knows it
     interval: 3s

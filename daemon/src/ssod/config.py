@@ -120,7 +120,7 @@ SnapshotDays = Annotated[int, msgspec.Meta(ge=0, le=36500)]
 class SnapshotPlaceConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`path` is a directory, or REMOTE:PATH of rclone. Without `keep_last` and `keep_daily`, those of the section apply."""
 
-    path: Annotated[str, msgspec.Meta(pattern=r"^[^\x00-\x1f\x7f]{1,300}\Z")]
+    path: Annotated[str, msgspec.Meta(pattern=r"^[^\x00-\x1f\x7f]{1,250}\Z")]
     keep_last: SnapshotCount | None = None
     keep_daily: SnapshotDays | None = None
     delete: bool = True

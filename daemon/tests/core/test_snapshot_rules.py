@@ -96,7 +96,7 @@ def test_place_is_overdue_without_a_change_if_the_daily_snapshot_is_missing() ->
 
 
 @pytest.mark.parametrize(
-    "path", [":s3,secret_access_key=x:b", "s3,secret_access_key=x:b", "sftp://user:x@host/a", "folder", "-a:b"]
+    "path", [":s3,secret_access_key=x:b", "s3,secret_access_key=x:b", "sftp://user:x@host/a", "user:x@host:/a", "folder", "-a:b"]
 )
 def test_path_that_could_hold_a_credential_or_an_option_is_refused(path: str) -> None:
     assert not is_rclone_path(path)

@@ -76,7 +76,7 @@ def test_copy_has_the_same_rows_in_every_table(old: Engine, new: Engine) -> None
     fill(old)
     copy_database(old, new)
     for table in t.metadata.sorted_tables:
-        if table is not t.tolerance:
+        if table not in (t.tolerance, t.snapshot_place):
             assert rows(new, table) == rows(old, table), table.name
     with new.connect() as connection:
         assert read_stored_schema_version(connection).revision == t.REVISION

@@ -14,6 +14,7 @@ from prometheus_client.openmetrics import parser as openmetrics
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 from servers import Fleet, Server, back_up
+from snapshot_fixtures import places_of, with_snapshots
 from waiting import wait_for
 
 from ssod import __version__
@@ -45,8 +46,9 @@ def documented() -> dict[str, set[str]]:
 
 def test_server_provides_exactly_the_documented_metrics(fleet: Callable[..., Fleet]) -> None:
     """A master with a verified backup that has refused a request provides all metrics."""
-    m1 = fleet("m1")["m1"]
+    m1 = fleet("m1", prepare=with_snapshots())["m1"]
     m1.refused("GET", "/v1/applications/none")
+    wait_for(lambda: places_of(m1), "the master has a place for snapshots")
     wait_for(lambda: ("ssod_rotation_values_remaining", "") in samples(m1), "the master has counted")
     assert {each.name: set(each.labels) for each in served(m1)} == documented()
 

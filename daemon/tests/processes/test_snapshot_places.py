@@ -9,6 +9,7 @@ import socket
 import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from postgres import free_port
@@ -30,12 +31,12 @@ def mount_small_disk() -> Iterator[Callable[[Path], None]]:
 
     def mount(path: Path) -> None:
         path.mkdir(exist_ok=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", path], check=True)
+        subprocess.run(["/bin/mount", "-t", "tmpfs", "-o", "size=1m", "none", path], check=True)
         mounted.append(path)
 
     yield mount
     for path in mounted:
-        subprocess.run(["umount", "--lazy", path], check=True)
+        subprocess.run(["/bin/umount", "--lazy", path], check=True)
 
 
 @pytest.mark.slow
@@ -78,11 +79,11 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
 
     def prepare(server: Server) -> None:
         server.config.write_text(f'{server.config.read_text()}[events]\nprogram = "{program}"\n')
-        with_snapshots("overdue_after = 1", place(share))(server)
+        with_snapshots("overdue_after = 1", "interval = 1", place(share))(server)
 
-    def sent() -> list[dict[str, object]]:
+    def sent() -> list[Any]:
         messages = [json.loads(line) for line in events.read_text().splitlines() if line] if events.exists() else []
-        return [each for each in messages if "SsoSnapshotsOverdue" in json.dumps(each)]
+        return [each for each in messages if each["commonLabels"].get("place") == str(share)]
 
     servers = fleet("m1", "s1", prepare=prepare)
     plain = servers["s1"]
@@ -109,8 +110,10 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
     wait_for(lambda: servers["m1"].status()["mastership"] == "active", "m1 is the master again")
     assert create(servers["m1"])[1][str(share)]["unsaved_seconds"] > age  # a restart does not forget the age
 
+    newest = places_of(plain)["server m1"]["snapshot"]
+    (servers["m1"].root / "snapshots" / newest).unlink()  # as somebody who frees space would
     share.mkdir()
-    wait_until_saved(plain, str(share))
+    assert wait_until_saved(plain, str(share))[str(share)]["snapshot"] > newest
     wait_for(lambda: len(sent()) == 2, "the end of the event is sent")
     assert ssoctl("check-health", "--certificate-days", "0", server=plain).returncode == 0
 
@@ -139,7 +142,7 @@ def test_silent_and_refusing_places_delay_nothing_and_show_no_credential(
         places = places_of(master)
         assert "connection refused" in places["closed:folder"]["error"]
         assert (places["silent:bucket"]["snapshot"], places["silent:bucket"]["unsaved_seconds"] > 0) == (None, True)
-        arguments = subprocess.run(["ps", "-eww", "-o", "args"], capture_output=True, text=True, check=True).stdout
+        arguments = subprocess.run(["/bin/ps", "-eww", "-o", "args"], capture_output=True, text=True, check=True).stdout
         assert "silent:bucket" in arguments
         assert S3_SECRET not in arguments + json.dumps(places) + master.log.read_text()
 
@@ -169,11 +172,9 @@ def test_snapshots_leave_room_on_a_servers_disk(
 
     for disk in disks:
         (disk / "other data").write_bytes(bytes(os.statvfs(disk).f_bavail * os.statvfs(disk).f_bsize - 4096))
-    for disk in disks:  # the space of the old snapshots would be enough for a new one
-        for name in names[-3:-1]:
-            (disk / name).rename(disk / f"{name}.kept")
+        (disk / names[-3]).rename(disk / "kept")  # without the next one, there would still be no room
     name, places = create(master)
     assert ["the disk is nearly full" in places[f"server {each}"]["error"] for each in ("m1", "m2")] == [True, True]
-    assert [snapshots_in(disk) for disk in disks] == [names[-1:]] * 2
+    assert [snapshots_in(disk) for disk in disks] == [names[-2:]] * 2
     assert places[str(share)]["snapshot"] == name
     unpack(share / name, tmp_path / "unpacked")

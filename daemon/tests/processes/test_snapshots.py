@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import signal
+import sqlite3
 import subprocess
 import threading
 from collections.abc import Callable
@@ -14,6 +15,7 @@ from typing import Any
 
 import pytest
 import zstandard
+from needs import find_program
 from pki import Authority
 from servers import IDENTITY, Fleet, Server, back_up
 from snapshot_fixtures import create, place, places_of, private_file, set_password, ssoctl, unpack, wait_until_saved, with_snapshots
@@ -160,7 +162,7 @@ def test_each_step_of_a_rotation_is_saved_without_waiting_for_the_interval(fleet
     switched = snapshot_after(lambda: master.ok("POST", "/v1/secret/rotation/switch", {}))
     assert switched["current_key_id"] == master.status()["key_id"] != old
     snapshot_after(lambda: master.ok("POST", "/v1/secret/rotation/renew", {}))
-    assert snapshot_after(lambda: command("prune", "--yes"))["key_ids"] == [master.status()["key_id"]]
+    assert snapshot_after(lambda: command("prune", "--yes", "--days", "0", "--keep", "0"))["key_ids"] == [master.status()["key_id"]]
 
 
 @pytest.mark.slow
@@ -185,8 +187,10 @@ def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet:
     _, about, content = file.read_bytes().split(b"\n", 2)
     (tmp_path / "key.age").write_bytes(base64.b64decode(json.loads(about)["identity"]))
     ask = f"age -d -o {tmp_path}/key {tmp_path}/key.age"  # age reads a passphrase only from a terminal
-    subprocess.run(["script", "-qec", ask, "/dev/null"], input=f"{PASSPHRASE}\n".encode(), capture_output=True, check=True)
-    packed = subprocess.run(["age", "-d", "-i", tmp_path / "key"], input=content, capture_output=True, check=True).stdout
+    subprocess.run(["/usr/bin/script", "-qec", ask, "/dev/null"], input=f"{PASSPHRASE}\n".encode(), capture_output=True, check=True)
+    packed = subprocess.run(
+        [str(find_program("age")), "-d", "-i", tmp_path / "key"], input=content, capture_output=True, check=True
+    ).stdout
     lines = [json.loads(line) for line in zstandard.ZstdDecompressor().decompressobj().decompress(packed).splitlines()]
     assert (lines[0]["keyring"]["current"], lines[-1]["rows"]["config_value"]) == (master.status()["key_id"], 1)
 
@@ -196,6 +200,41 @@ def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet:
     assert (
         json.loads(key_file.read_text())["recipients"][0].encode() not in file.read_bytes()
     )  # with it, one could forge a snapshot
+
+
+@pytest.mark.slow
+def test_destroy_is_saved_although_it_is_not_announced(fleet: FleetFactory, tmp_path: Path) -> None:
+    master = fleet("m1", prepare=with_snapshots("interval = 1"))["m1"]
+    set_password(master, "leaked")
+    set_password(master, "new")
+    create(master)
+    before = wait_until_saved(master, "server m1")["server m1"]["snapshot"]
+    master.ok("POST", "/v1/applications/app/config/database/destroy", {"versions": [1]})
+    name = wait_until_saved(master, "server m1")["server m1"]["snapshot"]
+    assert name > before
+    unpack(master.root / "snapshots" / name, tmp_path / "unpacked")
+    assert read_tables(f"sqlite:///{tmp_path}/unpacked/database.sqlite")["old_version"] == []
+
+
+@pytest.mark.slow
+def test_nothing_counts_as_saved_while_a_server_cannot_know_it(fleet: FleetFactory, tmp_path: Path) -> None:
+    servers = fleet("m1", "s1", prepare=with_snapshots())
+    plain = servers["s1"]
+
+    def is_unsaved() -> bool:
+        return plain.ok("GET", "/v1/status")["snapshots"]["places"][0]["unsaved_seconds"] is not None
+
+    create(servers["m1"])
+    with sqlite3.connect(tmp_path / "sso.db") as connection:  # no master writes such rows
+        connection.execute("INSERT INTO snapshot_place VALUES ('a', 'server', 'x', 1 << 62, 1, ''), ('b', 'other', 'x', 1, 1, '')")
+    assert list(wait_until_saved(plain, "server m1")) == ["server m1"]
+    servers["m1"].stop(signal.SIGKILL)
+    wait_for(is_unsaved, "the status knows that no master notes changes")
+
+    servers["m1"].start()
+    wait_until_saved(plain, "server m1")
+    (tmp_path / "sso.db").rename(tmp_path / "away")
+    assert is_unsaved()
 
 
 def test_commands_say_where_to_run_them_and_what_is_missing(fleet: FleetFactory) -> None:
@@ -233,3 +272,9 @@ def test_only_the_master_may_give_a_standby_a_snapshot(fleet: FleetFactory) -> N
     forged = f"{name.rpartition('-')[0]}-3.snapshot"
     assert "the copy was read back, and it is not a snapshot" in send("m1", name=forged)
     assert ((directory / name).exists(), (directory / forged).exists()) == (True, False)
+
+    servers["m1"].stop()
+    with sqlite3.connect(servers.root / "sso.db") as connection:
+        connection.execute("UPDATE environment SET master = 's1', epoch = epoch + 1")
+    wait_for(lambda: servers["m2"].status()["master"] == "s1", "the standby reads the forged master")
+    assert "only from its master" in send("s1")

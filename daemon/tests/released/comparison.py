@@ -35,9 +35,12 @@ def needs_null(at: str) -> str:
 
 
 def _is_unknown(line: str, released: list[str]) -> bool:
-    """Whether the line is about a null in a place where the release had no value."""
+    """Whether the line is about a null, or about a member of an object, in a place where the release had no value. If callers must
+    send that object, another line says so.
+    """
     at = line.removeprefix(_NEEDS).removeprefix(_NULL)
-    return _NULL in line and not any(each.startswith((f"{at}:", f"{at}.", f"{at}[", f"{at} ")) for each in released)
+    at = at if _NULL in line else at.rpartition(".")[0]
+    return bool(at) and not any(each.startswith((f"{at}:", f"{at}.", f"{at}[", f"{at} ")) for each in released)
 
 
 def find_breaks(released: Surface, today: Surface) -> list[str]:

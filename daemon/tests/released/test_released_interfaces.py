@@ -30,6 +30,8 @@ def test_ssod_still_offers_what_a_release_offered(release: Path) -> None:
         ([], [needs("name")], ["put: needs name: is new"]),
         ([needs("name")], [needs("title", "name")], []),
         ([needs("name")], [needs("title")], ["put: needs title: is new"]),
+        (["a.b: string"], ["a.b: string", needs("a.c")], ["put: needs a.c: is new"]),
+        (["a: string"], ["a: string", needs("new.c")], []),
         (["a: string"], ["a: string", needs_null("a")], ["put: needs a caller that expects null for a: is new"]),
         (["a.b: string"], ["a.b: string", needs_null("a")], ["put: needs a caller that expects null for a: is new"]),
         (["ab: string"], ["ab: string", "a: string", needs_null("a")], []),

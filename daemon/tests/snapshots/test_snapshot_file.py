@@ -53,7 +53,7 @@ def rewritten(directory: Path, lines: list[Line], about: About = ABOUT) -> bytes
 def name_of_day(day: int, size: int = len(CONTENT)) -> str:
     name = parse_snapshot_name(VECTOR["name"])
     assert name is not None
-    return str(SnapshotName(datetime(2030, 1, day, tzinfo=UTC), name.series, size))
+    return str(SnapshotName(datetime(2020, 1, day, tzinfo=UTC), name.series, size))
 
 
 def flipped(offset: int) -> bytes:
@@ -127,12 +127,19 @@ def test_foreign_snapshot_is_refused_by_its_content_whatever_its_name(place: Pat
 def test_place_with_two_environments_needs_a_choice(place: Path) -> None:
     for day in (3, 4):
         (place / name_of_day(day)).unlink()
-    other = shutil.copy(place / name_of_day(1), place / "test-ffffffff-20400101T000000Z-9.snapshot")
+    other = shutil.copy(place / name_of_day(1), place / "test-ffffffff-20210101T000000Z-9.snapshot")
     with pytest.raises(InvalidValue, match="several environments") as refused:
         fetch_snapshot(Fetch(str(place), str(place.parent / "got"), None, None))
     assert refused.value.conditions == (str(place / name_of_day(2)), str(other))
     fetched = fetch_snapshot(Fetch(str(place), str(place.parent / "got"), None, ABOUT.environment_id))
     assert (Path(fetched.file).read_bytes(), fetched.previous) == (CONTENT, str(place / name_of_day(1)))
+
+
+def test_snapshot_from_a_wrong_clock_is_not_taken_for_the_newest(place: Path) -> None:
+    future = shutil.copy(place / name_of_day(1), place / name_of_day(1).replace("-2020", "-2920"))
+    with pytest.raises(InvalidValue, match="dated in the future") as refused:
+        fetch_snapshot(Fetch(str(place), str(place.parent / "got"), None, None))
+    assert refused.value.conditions == (str(place / name_of_day(4)), str(future))
 
 
 @pytest.mark.parametrize(
@@ -161,7 +168,7 @@ def without_table(table: str) -> Callable[[list[Line]], list[Line]]:
         (lambda lines: [lines[0], End({})], "lacks a valid keyring or the environment"),
         (lambda lines: [lines[0], Rows("other", ["a"], 1, msgspec.Raw(b"[[1]]"))], "do not fit the schema"),
         (lambda lines: [lines[0], Rows("config", ["name"], 1, msgspec.Raw(b"[[1]]"))], "do not fit the schema"),
-        (lambda lines: [Start(msgspec.structs.replace(ABOUT, taken_at="2020"), True, [], lines[0].keyring)], "description differs"),
+        (lambda lines: [Start(msgspec.structs.replace(ABOUT, taken_at="1999"), True, [], lines[0].keyring)], "description differs"),
     ],
 )
 def test_wrong_content_with_a_correct_checksum_is_refused(

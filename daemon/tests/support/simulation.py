@@ -33,6 +33,7 @@ from ssod.common.ports import (
     PeerRefusedAsRevoked,
     PeerTooOld,
 )
+from ssod.config import AccessConfig, Config, DatabaseConfig, ServerConfig
 from ssod.core.access import Caller, RoleGrants
 from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
@@ -324,7 +325,8 @@ class Host(Services):
             warn=self.warnings.append,
         )
         re_encryptor = partial(self.executor, BatchReEncryptor(self.database, random))
-        super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
+        config = Config(ServerConfig(name, f"{name}:7443"), DatabaseConfig(world.url), AccessConfig([]))
+        super().__init__(self.context, config, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 
     def _record_certificate(self) -> None:

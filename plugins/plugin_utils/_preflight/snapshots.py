@@ -18,9 +18,9 @@ from ansible.module_utils.common.validation import check_type_bool, check_type_i
 VARIABLE = "sso_snapshot_places"
 KEEP_RANGES = {"keep_last": (1, 10000), "keep_daily": (0, 36500)}
 KEYS = ("path", *KEEP_RANGES, "delete")
-MAX_PATH_LENGTH = 300
-# As in ssod. A connection string has a comma or a colon in front, and a URL has two slashes behind the colon.
-RCLONE_PATTERN = re.compile(r"\w[\w.+@ -]*:(?!//).*")
+MAX_PATH_LENGTH = 250
+# As in ssod. A connection string has a comma or a colon in front. A URL has two slashes behind the colon, and USER:PASSWORD@HOST an at sign.
+RCLONE_PATTERN = re.compile(r"\w[\w.+@ -]*:(?!//|[^/]*@).*")
 HIDDEN_DIRECTORIES = ("/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev", "/proc", "/sys")  # noqa: S108  these are refused
 OWN_DIRECTORIES = ("/etc/ssod", "/opt/ssod", "/run/ssod", "/var/lib/ssod", "/var/log/ssod")
 

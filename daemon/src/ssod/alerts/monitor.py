@@ -31,7 +31,7 @@ class AlertMonitor:
         database: Database,
         executor: BlockingExecutor,
         count: Callable[[bool], None],
-        overdue_snapshots: Callable[[], str | None],
+        snapshot_places: Callable[[], dict[str, str | None]],
     ) -> None:
         events = config.events
         self._source = AlertSource(events.environment, config.server.address, events.runbooks)
@@ -48,7 +48,7 @@ class AlertMonitor:
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
         thresholds = AlertThresholds(events.master_lost_after, events.certificate_days, events.secret_days)
-        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert, overdue_snapshots)
+        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert, snapshot_places)
 
     def background_loops(self) -> Iterator[BackgroundLoop]:
         if self._queues:

@@ -42,14 +42,14 @@ class AlertService:
         executor: BlockingExecutor,
         thresholds: AlertThresholds,
         send: Callable[[AlertEvent], None],
-        overdue_snapshots: Callable[[], str | None] = lambda: None,
+        snapshot_places: Callable[[], dict[str, str | None]] = dict,
     ) -> None:
         self._node = node
         self._repository = repository
         self._executor = executor
         self._thresholds = thresholds
         self._send = send
-        self._overdue_snapshots = overdue_snapshots
+        self._snapshot_places = snapshot_places
         self._active_since: AlertStartTimes = {}
         # For the events that are not recorded in the database: since when each is active, and when its beginning was sent.
         self._unrecorded_since: dict[str, AlertStartTimes] = {}
@@ -129,7 +129,7 @@ class AlertService:
             node.certificate.expiring_ca,
             summarize_takeovers(node.takeover.state),
             node.view.rollback.describe(node.keyring),
-            self._overdue_snapshots(),
+            tuple(self._snapshot_places().items()),
             renewal_problem=node.certificate.renewal_problem,
         )
 

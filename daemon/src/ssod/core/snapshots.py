@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Mapping
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
 # The master makes a snapshot at least this often, even without a change (seconds).
@@ -11,11 +11,13 @@ MAX_SNAPSHOT_AGE = 86400.0
 SETTLE_SECONDS = 2.0
 # Snapshots take at most this share of the time.
 MAX_BUSY_SHARE = 0.1
+CLOCK_TOLERANCE = timedelta(minutes=5)
 
 _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 _NAME_PATTERN = re.compile(r"([A-Za-z0-9._-]{1,64}-[0-9a-f]{8})-([0-9]{8}T[0-9]{6}Z)-([1-9][0-9]{0,15})\.snapshot")
-# The name of a remote, and a path. A connection string has a comma or a colon in front, and a URL two slashes behind the colon.
-_RCLONE_PATTERN = re.compile(r"\w[\w.+@ -]*:(?!//).*")
+# The name of a remote, and a path. A connection string has a comma or a colon in front. A URL has two slashes behind the
+# colon, and USER:PASSWORD@HOST an at sign.
+_RCLONE_PATTERN = re.compile(r"\w[\w.+@ -]*:(?!//|[^/]*@).*")
 
 
 def is_rclone_path(path: str) -> bool:
@@ -52,6 +54,10 @@ def parse_snapshot_name(text: str) -> SnapshotName | None:
     except ValueError:
         return None
     return name if str(name) == text else None
+
+
+def is_in_future(name: SnapshotName, now: datetime) -> bool:
+    return name.taken_at > now + CLOCK_TOLERANCE
 
 
 def find_snapshots(files: Iterable[tuple[str, int]]) -> dict[SnapshotName, bool]:

@@ -43,9 +43,14 @@ def copy_database(source: Engine, target: Engine) -> None:
 
 def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[Row[Any]]]:
     """All rows of a table, with little memory. Values can be large, and an old version has all values of its entry."""
-    largest = connection.scalar(select(func.max(func.length(table.c.envelope)))) if "envelope" in table.c else None
-    count = max(1, min(COPY_BATCH_ROWS, COPY_BATCH_BYTES // (largest or 1)))
-    return connection.execute(select(table), execution_options={"yield_per": count}).partitions()
+    queries, small = [(select(table), COPY_BATCH_ROWS)], COPY_BATCH_BYTES // COPY_BATCH_ROWS
+    if "envelope" in table.c:
+        size = func.coalesce(func.length(table.c.envelope), 0)
+        queries = [(select(table).where(size <= small), COPY_BATCH_ROWS)]
+        if (largest := connection.scalar(select(func.max(size))) or 0) > small:
+            queries.append((select(table).where(size > small), max(1, COPY_BATCH_BYTES // largest)))
+    for query, count in queries:
+        yield from connection.execute(query, execution_options={"yield_per": count}).partitions()
 
 
 def _migrate_source_database(source: Engine) -> None:

@@ -45,6 +45,7 @@ class Copier:
         self, state: PlaceState, clock: Clock, warn: Callable[[str], None], on_saved: Callable[[Made, float], int | None]
     ) -> None:
         self.state = state
+        self.lost_snapshot: Made | None = None
         self._clock, self._warn, self._on_saved = clock, warn, on_saved
         self._task: asyncio.Task[None] | None = None
         self._tried: str | None = None
@@ -71,7 +72,7 @@ class Copier:
     def copy_if_due(self, snapshot: Made, target: Storage | Standby) -> None:
         is_new = snapshot.name != self._tried
         is_retry_due = self.state.snapshot != snapshot.name and self._clock.monotonic() >= self._backoff.retry_at
-        if not self.is_busy and (is_new or is_retry_due):
+        if not self.is_busy and (is_new or is_retry_due) and snapshot is not self.lost_snapshot:
             self._tried = snapshot.name
             self._task = asyncio.create_task(self._copy(snapshot, target))
 
@@ -87,6 +88,10 @@ class Copier:
         except SnapshotFailed as error:
             self._backoff.fail(self._clock.monotonic())
             self.note_failure(describe_failure(error))
+            return
+        if copied.is_gone:
+            self.lost_snapshot = snapshot
+            self.note_failure("the snapshot was removed from the master before it was copied; the next one replaces it")
             return
         self._backoff.reset()
         unsaved_since = self._on_saved(snapshot, copied.cpu_seconds)

@@ -4,10 +4,11 @@ import os
 import shutil
 from collections.abc import Iterator
 from contextlib import suppress
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
 
-from ssod.core.snapshots import SnapshotName, find_snapshots, is_rclone_path, parse_snapshot_name
+from ssod.core.snapshots import SnapshotName, find_snapshots, is_in_future, is_rclone_path, parse_snapshot_name
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, InvalidValue, Rejected, SnapshotFailed
 from ssod.schemas.snapshots import FetchedSnapshot
 from ssod.snapshots.directory import Directory
@@ -92,13 +93,21 @@ def _newest(source: Source, files: list[tuple[str, int]]) -> SnapshotName:
     if not newest:
         whose = f" of environment {wanted}" if wanted else ""
         raise InvalidValue(f"{source.path} has no snapshot{whose}", next_step="name the folder that has the files *.snapshot")
-    if len(newest) > 1 and wanted is None:
+    if len(newest) > 1:
         raise InvalidValue(
             f"{source.path} has snapshots of several environments",
             next_step="name one of these, which are the newest of each",
             conditions=[join_path(source.path, str(name)) for name in newest.values()],
         )
-    return max(newest.values())
+    (name,) = newest.values()
+    if is_in_future(name, now := datetime.now(UTC)):  # later snapshots may have earlier names
+        past = [each for each in find_snapshots(files) if each.series == name.series and not is_in_future(each, now)]
+        raise InvalidValue(
+            f"the newest snapshot in {source.path} is dated in the future, so a clock was wrong, or is wrong here",
+            next_step="name the snapshot that you want",
+            conditions=[join_path(source.path, str(each)) for each in (*past[-1:], name)],
+        )
+    return name
 
 
 def require_wanted(header: Header, source: Source) -> Header:
@@ -120,9 +129,10 @@ def refusal(source: Source, error: Rejected) -> Rejected:
 def _earlier_sources(source: Source) -> Iterator[Source]:
     """The complete snapshots of the wanted environment before this one, the newest first."""
     own, wanted = parse_snapshot_name(source.name), source.environment_id
+    is_named_right = own is not None and (wanted is None or own.belongs_to(wanted))
     with suppress(OSError, SnapshotFailed):  # the offer is optional
         for name, is_complete in reversed(find_snapshots(source.place.list_files()).items()):
-            is_wanted = name.belongs_to(wanted) if wanted else own is None or name.series == own.series
+            is_wanted = name.series == own.series if own and is_named_right else wanted is None or name.belongs_to(wanted)
             if is_complete and is_wanted and (own is None or name < own):
                 yield source._replace(name=str(name))
 

@@ -54,10 +54,11 @@ class Copy(msgspec.Struct, frozen=True, tag=True):
 
 
 class Copied(msgspec.Struct, frozen=True):
-    """`retention_problem` says why old snapshots were not removed."""
+    """`retention_problem` says why old snapshots were not removed. `is_gone`: the master no longer has the snapshot."""
 
-    cpu_seconds: float
-    retention_problem: str | None
+    cpu_seconds: float = 0.0
+    retention_problem: str | None = None
+    is_gone: bool = False
 
 
 class ListFiles(msgspec.Struct, frozen=True, tag=True):

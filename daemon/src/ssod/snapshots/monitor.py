@@ -10,7 +10,7 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.base import format_unix_time
 from ssod.schemas.snapshots import SnapshotPlace, SnapshotStatus, describe_overdue, describe_places
-from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository
+from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository, earliest
 
 
 class SnapshotMonitor(ServiceBase):
@@ -22,6 +22,9 @@ class SnapshotMonitor(ServiceBase):
         self._config = config
         self._states: list[PlaceState] | None = None
         self._clock_offset = 0.0  # the database's time minus the monotonic time (seconds)
+        # The last time at which this server read the states while a master noted changes, and whether that is still so.
+        self._certain_at: int | None = None
+        self._is_certain = False
         self._reading = asyncio.Lock()
 
     async def refresh(self) -> list[PlaceState]:
@@ -29,12 +32,18 @@ class SnapshotMonitor(ServiceBase):
         if self._config is None:
             return []
         async with self._reading:  # anybody may ask for the status, so use one thread at most
-            states, now = await self._executor(self._repository.read)
+            try:
+                states, now, has_master = await self._executor(self._repository.read)
+            except BaseException:
+                self._is_certain = False
+                raise
+            self._is_certain = has_master
+            self._certain_at = now if has_master or self._certain_at is None else self._certain_at
             self._states, self._clock_offset = states, now / MICROSECONDS - self._node.clock.monotonic()
             return states
 
     async def try_refresh(self) -> None:
-        """If the database does not answer at once, keep what is known. The ages continue to rise."""
+        """If the database does not answer at once, keep what is known."""
         if self._node.view.environment is not None:
             with suppress(DatabaseUnavailable, TimeoutError):
                 async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
@@ -51,13 +60,20 @@ class SnapshotMonitor(ServiceBase):
         places = [self._place_answer(state, self._config.overdue_after) for state in self._states]
         return SnapshotStatus(places=places, sentence=describe_places(places))
 
-    def describe_overdue(self) -> str | None:
+    @property
+    def states(self) -> list[PlaceState]:
+        return self._states or []
+
+    def overdue_places(self) -> dict[str, str | None]:
+        """For each place, a sentence if it is overdue."""
         status = self.status
-        return status and describe_overdue(status.places)
+        return {place.name: describe_overdue([place]) for place in (status.places if status else ())}
 
     def _place_answer(self, state: PlaceState, limit: float) -> SnapshotPlace:
         now = self.to_database_time(self._node.clock.monotonic())
-        unsaved, age = (None if at is None else max(0, now - at) / MICROSECONDS for at in (state.unsaved_since, state.taken_at))
+        is_certain = self._is_certain and self._node.view.environment is not None
+        since = earliest(state.unsaved_since, None if is_certain else self._certain_at)
+        unsaved, age = (None if at is None else max(0, now - at) / MICROSECONDS for at in (since, state.taken_at))
         return SnapshotPlace(
             name=state.name,
             kind=state.kind,

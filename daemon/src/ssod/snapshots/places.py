@@ -1,12 +1,15 @@
 """Saves a snapshot in a place: copies it, reads the copy back, and only then removes old ones."""
 
-from collections.abc import Iterable
+import random
 from contextlib import AbstractContextManager
 from typing import IO, Protocol
 
 from ssod.core.snapshots import Retention, SnapshotName, find_snapshots, select_expired
 from ssod.errors import BackupDamaged, SnapshotFailed
 from ssod.snapshots.file import check_snapshot
+
+# Each deletion may take seconds, so a long backlog is removed over several snapshots.
+MAX_DELETIONS = 10
 
 
 class Place(Protocol):
@@ -17,38 +20,35 @@ class Place(Protocol):
 
     def open(self, name: str) -> AbstractContextManager[IO[bytes]]: ...
 
-    def put(self, source: IO[bytes], name: SnapshotName) -> None: ...
+    def put(self, source: IO[bytes], name: SnapshotName) -> None:
+        """This neither renames nor deletes, because some places forbid that."""
 
-    def delete(self, names: Iterable[str]) -> None: ...
+    def delete(self, name: str) -> None: ...
 
 
-def verify_copy(place: Place, name: SnapshotName, sha256: str, *, may_delete: bool = True) -> None:
-    """Read a copy back. If it is wrong, remove it, so that nothing takes it for a good one."""
+def save_copy(place: Place, source: IO[bytes], name: SnapshotName, sha256: str, retention: Retention | None) -> str | None:
+    """Without `retention`, nothing is removed. Returns why old snapshots were not removed, which is no failure."""
+    snapshots = find_snapshots(place.list_files())
+    if not snapshots.get(name):  # an earlier attempt may have failed only when it read the copy back
+        place.put(source, name)
     try:
         with place.open(str(name)) as copy:
             if check_snapshot(copy).sha256 != sha256:
                 raise BackupDamaged("it is another snapshot")
     except BackupDamaged as error:
-        _try_delete(place, [name] if may_delete else [])
+        _try_delete(place, [name] if retention else [])
         raise SnapshotFailed(f"the copy was read back, and {error.detail}", next_step="check the storage") from None
-
-
-def remove_expired(place: Place, verified: SnapshotName, retention: Retention) -> str | None:
-    """Returns why old snapshots were not removed. This is no failure, because the new one is saved."""
-    try:
-        snapshots = find_snapshots(place.list_files())
-    except (OSError, SnapshotFailed) as error:
-        return describe_error(error)
-    return _try_delete(place, select_expired(snapshots, verified, retention))
+    return _try_delete(place, select_expired(snapshots, name, retention) if retention else [])
 
 
 def _try_delete(place: Place, names: list[SnapshotName]) -> str | None:
-    # Begin with the oldest, because a place may lock files for some time.
-    try:
-        place.delete(map(str, names))
-    except (OSError, SnapshotFailed) as error:
-        return describe_error(error)
-    return None
+    problem = None
+    for name in random.sample(names, min(len(names), MAX_DELETIONS)):  # by chance, so that locked files block no others
+        try:
+            place.delete(str(name))
+        except (OSError, SnapshotFailed) as error:
+            problem = describe_error(error)
+    return problem
 
 
 def describe_error(error: Exception) -> str:

@@ -7,7 +7,7 @@ import os
 import re
 import signal
 import subprocess
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import IO, cast
@@ -19,6 +19,8 @@ from ssod.errors import SnapshotFailed
 
 # ssod tries again by itself. With --s3-no-check-bucket, rclone needs no right to create buckets, and a typing error creates none.
 _OPTIONS = ("--quiet", "--ask-password=false", "--retries=1", "--low-level-retries=2", "--s3-no-check-bucket")
+# A bucket with Object Lock requires a checksum with each upload. From a pipe, rclone sends it only in a multipart upload.
+_UPLOAD_OPTIONS = ("--s3-upload-cutoff=0",)
 _TIMEOUTS = ("--contimeout=10s", "--timeout=60s")
 _DIRECTORY_NOT_FOUND = 3  # an exit code of rclone
 
@@ -50,14 +52,12 @@ class RclonePlace:
             yield output
 
     def put(self, source: IO[bytes], name: SnapshotName) -> None:
-        """This neither renames nor deletes, because some places forbid that."""
-        with self._run("rcat", f"--size={name.size}", "--", join_path(self._path, str(name)), stdin=source):
+        with self._run("rcat", *_UPLOAD_OPTIONS, f"--size={name.size}", "--", join_path(self._path, str(name)), stdin=source):
             pass
 
-    def delete(self, names: Iterable[str]) -> None:
-        for name in names:
-            with self._run("deletefile", "--", join_path(self._path, name)):
-                pass
+    def delete(self, name: str) -> None:
+        with self._run("deletefile", "--", join_path(self._path, name)):
+            pass
 
     @contextmanager
     def _run(self, *arguments: str, stdin: IO[bytes] | None = None, accepted: tuple[int, ...] = (0,)) -> Iterator[IO[bytes]]:

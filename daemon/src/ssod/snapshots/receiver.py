@@ -8,8 +8,8 @@ from ssod.common.executor import BlockingExecutor, disk_timeout_error
 from ssod.config import Config
 from ssod.core.snapshots import Retention, SnapshotName
 from ssod.errors import SnapshotFailed
-from ssod.snapshots.directory import Directory
-from ssod.snapshots.places import describe_error, remove_expired, verify_copy
+from ssod.snapshots.directory import OwnDirectory
+from ssod.snapshots.places import describe_error, save_copy
 from ssod.snapshots.targets import own_directory, own_retention
 
 # The time limit for a part. With the last one, the whole file is written to the disk and read back (seconds).
@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 class SnapshotReceiver:
-    def __init__(self, directory: Directory, retention: Retention, warn: Callable[[str], None]) -> None:
+    def __init__(self, directory: OwnDirectory, retention: Retention, warn: Callable[[str], None]) -> None:
         self._directory, self._retention, self._warn = directory, retention, warn
         self._thread = BlockingExecutor(1, DISK_TIMEOUT, disk_timeout_error)
         self._cleanup = ExitStack()
@@ -45,14 +45,15 @@ class SnapshotReceiver:
             draft.write(content)
             if draft.tell() < name.size:
                 return False
+            draft.truncate(name.size)
             self._directory.publish(draft, name)
         except OSError:
             self._discard()
             raise
         self._discard()
-        verify_copy(self._directory, name, sha256)
-        if problem := remove_expired(self._directory, name, self._retention):
-            self._warn(f"old snapshots cannot be removed: {problem}")
+        with self._directory.open(str(name)) as file:  # it is in its place already, so this only verifies it
+            if problem := save_copy(self._directory, file, name, sha256, self._retention):
+                self._warn(f"old snapshots cannot be removed: {problem}")
         return True
 
     def _find_draft(self, name: SnapshotName, offset: int) -> IO[bytes]:
@@ -72,4 +73,4 @@ def create_receiver(config: Config, warn: Callable[[str], None]) -> SnapshotRece
     """None on a server that keeps no snapshots."""
     if config.snapshots is None or not config.server.may_become_master:
         return None
-    return SnapshotReceiver(Directory(own_directory(config), is_own=True), own_retention(config.snapshots), warn)
+    return SnapshotReceiver(OwnDirectory(own_directory(config)), own_retention(config.snapshots), warn)

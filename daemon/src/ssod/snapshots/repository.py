@@ -1,10 +1,13 @@
 """Stores what each place has saved, so that all servers can show it, and a new master can carry on."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
+from contextlib import suppress
+from typing import Annotated, NamedTuple
 
+import msgspec
 from sqlalchemy import delete, func, insert, select
 
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Repository
@@ -12,6 +15,7 @@ from ssod.db.environment import read_environment, require_master_of_epoch
 from ssod.schemas.snapshots import PlaceKind
 
 MICROSECONDS = 1_000_000
+Microseconds = Annotated[int, msgspec.Meta(ge=0, lt=1 << 57)]  # Python can print these dates
 
 
 class PlaceState(NamedTuple):
@@ -20,26 +24,34 @@ class PlaceState(NamedTuple):
     name: str
     kind: PlaceKind
     snapshot: str | None = None
-    taken_at: int | None = None
-    unsaved_since: int | None = None
+    taken_at: Microseconds | None = None
+    unsaved_since: Microseconds | None = None
     error: str | None = None
 
 
+def earliest(*times: int | None) -> int | None:
+    return min((each for each in times if each is not None), default=None)
+
+
 class SnapshotRepository(Repository):
-    def read(self) -> tuple[list[PlaceState], int]:
-        """The places, and the database's time. The history also shows the changes that no master has noted."""
+    def read(self) -> tuple[list[PlaceState], int, bool]:
+        """The places, the database's time, and whether a master is active."""
         place = t.snapshot_place
+        # The history shows a change before the master notes it.
         first_change = select(func.min(t.history.c.at)).where(t.history.c.at >= place.c.taken_at).scalar_subquery()
         with self._database.read_only_connection() as connection:
             rows = connection.execute(select(place, first_change)).all()
+            confirmed_at = connection.scalar(select(t.environment.c.confirmed_at))
             now = read_database_microseconds(connection)
         states = []
         for *columns, changed_at in rows:
-            state = PlaceState(*columns)
-            # A change from the future was made before the database's clock was set back.
-            times = [state.unsaved_since, changed_at if changed_at is not None and changed_at <= now else None]
-            states.append(state._replace(unsaved_since=min((each for each in times if each is not None), default=None)))
-        return sorted(states, key=lambda state: (state.kind != "server", state.name)), now
+            with suppress(msgspec.ValidationError):  # no master has written this row
+                state = msgspec.convert(columns, PlaceState)
+                # A change from the future was made before the database's clock was set back.
+                is_past = isinstance(changed_at, int) and changed_at <= now
+                states.append(state._replace(unsaved_since=earliest(state.unsaved_since, changed_at if is_past else None)))
+        has_master = confirmed_at is not None and abs(now / MICROSECONDS - confirmed_at) <= MASTER_LEASE_SECONDS
+        return sorted(states, key=lambda state: (state.kind != "server", state.name)), now, has_master
 
     def replace(self, server: str, epoch: int, states: Iterable[PlaceState]) -> None:
         """Raises StaleEpoch."""

@@ -72,7 +72,8 @@ class SnapshotRoutes(ServiceBase, RouteGroup):
     async def _receiver_for_master(self, request: Request) -> SnapshotReceiver:
         """Only the master may write here. Otherwise, any server could displace the good snapshots."""
         sender = await self._peer_auth.authenticate(request)
-        if sender != self._node.state.master:
+        view = self._node.view  # the database names the master without a signature, but the enrolments are signed
+        if sender != self._node.state.master or not (view.may_get_keyring(sender) and view.enrolled[sender].may_become_master):
             raise NotMaster(f"{self._node.state.server} takes snapshots only from its master, {self._node.state.master or 'none'}")
         if self._receiver is None:
             raise SnapshotsOff(f"{self._node.state.server} is not configured to keep snapshots")

@@ -45,6 +45,7 @@ class SnapshotScheduler(ServiceBase):
         self._newest: Made | None = None
         self._last_run: LastRun | None = None
         self._backoff = Backoff()
+        self._is_stopped = False
         # The first change that the newest snapshot lacks, and the last change. Nobody may have noted those before this mastership.
         self._changed_at: float | None = self._node.clock.monotonic()
         self._last_change = self._last_urgent_change = self._changed_at
@@ -58,8 +59,10 @@ class SnapshotScheduler(ServiceBase):
 
     async def step(self) -> None:
         """Start what is due, and store the state of the places. Raises DatabaseUnavailable, StaleEpoch."""
+        if self._changed_at is None and any(map(self._needs_new_snapshot, self._copiers.values())):
+            self.note_change()
         if self._is_due():
-            self._making = asyncio.create_task(self._make(_SYSTEM_CALL))
+            self._making = asyncio.create_task(self._make())
         self._update_copiers()
         states = [copier.state for copier in self._copiers.values()]
         if sorted(states) != sorted(self._stored):
@@ -68,15 +71,16 @@ class SnapshotScheduler(ServiceBase):
             await self._monitor.refresh()
 
     def stop(self) -> None:
+        self._is_stopped = True
         for work in (self._making, *self._copiers.values()):
             if work is not None:
                 work.cancel()
 
-    async def make_now(self, call: Call) -> Made:
+    async def make_now(self) -> Made:
         """Make a snapshot with all changes up to now, after the one that is being made. Raises SsodError."""
         while self._making is not None and not self._making.done():
             await asyncio.wait([self._making])
-        making = self._making = asyncio.create_task(self._make(call))
+        making = self._making = asyncio.create_task(self._make())
         await asyncio.wait([making])
         result = SnapshotFailed("this server is no longer the master") if making.cancelled() else making.result()
         if isinstance(result, SsodError):
@@ -86,6 +90,12 @@ class SnapshotScheduler(ServiceBase):
     def has_finished_copies(self, snapshot: Made) -> bool:
         """Whether each place has this snapshot or has failed, and the database says so."""
         return all(copier.has_finished(snapshot) and copier.state in self._stored for copier in self._copiers.values())
+
+    def _needs_new_snapshot(self, copier: Copier) -> bool:
+        """Whether the newest snapshot is gone, or the history has a change that nobody has announced, such as a `destroy`."""
+        newest = self._newest
+        stored = (state for state in self._monitor.states if state.name == copier.state.name and state.unsaved_since is not None)
+        return newest is not None and (copier.lost_snapshot is newest or any(state.snapshot == newest.name for state in stored))
 
     def _is_due(self) -> bool:
         is_urgent = self._newest is None or self._last_urgent_change > self._newest.began
@@ -98,8 +108,9 @@ class SnapshotScheduler(ServiceBase):
             self._copiers.pop(name).cancel()
         for name, target in targets.items():
             if name not in self._copiers:
-                state = next((each for each in self._stored if each.name == name), PlaceState(name, place_kind(target)))
-                self._copiers[name] = Copier(state, self._node.clock, self._context.warn, self._on_saved)
+                kind = place_kind(target)
+                state = next((each for each in self._stored if each.name == name), PlaceState(name, kind))
+                self._copiers[name] = Copier(state._replace(kind=kind), self._node.clock, self._context.warn, self._on_saved)
                 self._copiers[name].note_change(self._monitor.to_database_time(self._node.clock.monotonic()))
             if self._changed_at is not None:
                 self._copiers[name].note_change(self._monitor.to_database_time(self._changed_at))
@@ -113,12 +124,12 @@ class SnapshotScheduler(ServiceBase):
             return None if self._changed_at is None else self._monitor.to_database_time(self._changed_at)
         return snapshot.taken_at if self._last_change > snapshot.began else None
 
-    async def _make(self, call: Call) -> Made | SsodError:
+    async def _make(self) -> Made | SsodError:
         if self._newest is not None:  # a name has whole seconds, and must be new
             await asyncio.sleep(self._newest.began + 1 - self._node.clock.monotonic())
         started = self._node.clock.monotonic()
         try:
-            made = await run_in_worker(await self._prepare_job(call), Made, MAKE_TIMEOUT)
+            made = await run_in_worker(await self._prepare_job(), Made, MAKE_TIMEOUT)
         except SsodError as error:
             now = self._node.clock.monotonic()
             self._backoff.fail(now, at_least=min((now - started) / MAX_BUSY_SHARE, self._settings.overdue_after))
@@ -131,8 +142,10 @@ class SnapshotScheduler(ServiceBase):
         self._changed_at = made.began if self._last_change > made.began else None
         return made
 
-    async def _prepare_job(self, call: Call) -> Make:
+    async def _prepare_job(self) -> Make:
         node, config = self._node, self._config
+        if self._is_stopped:
+            raise SnapshotFailed("this server is no longer the master")
         keyring = node.keyring_for_decryption()
         node.view.rollback.raise_if_repair_needed(keyring)
         try:
@@ -141,7 +154,7 @@ class SnapshotScheduler(ServiceBase):
             self._backoff.reset()  # this check is cheap, and a playbook may be about to write the file
             raise SnapshotFailed(f"{self._settings.key_file} cannot be read: {error.strerror}", next_step="run site.yml") from None
         audit_barrier.begin_audit_tracking()
-        self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("make snapshot", "", keyring.current.id.hex()))
+        self._authorizer.authorize(_SYSTEM_CALL, NO_ROLE_REQUIRED, audit=("make snapshot", "", keyring.current.id.hex()))
         await audit_barrier.wait_for_audit_lines()
         return Make(
             config.database,

@@ -74,7 +74,7 @@ class SnapshotService(ServiceBase):
             if self._scheduler is not None and (node.mastership is Mastership.PASSIVE or self._scheduler.epoch != node.state.epoch):
                 self._stop()
             environment = node.view.environment
-            if settings is None or node.mastership is not Mastership.ACTIVE or environment is None or environment.backup is None:
+            if settings is None or node.mastership is not Mastership.ACTIVE or environment is None or not environment.keys:
                 return
             if self._scheduler is None:
                 stored = await self.monitor.refresh()
@@ -99,17 +99,17 @@ class SnapshotService(ServiceBase):
 
     async def create(self, call: Call) -> SnapshotCreated:
         """Make a snapshot now, and wait until each place has it or has failed. Slow copies continue after the answer."""
-        self._authorizer.authorize(call, "manage secret", audit="later")
+        self._authorizer.authorize(call, "manage secret", audit=("request snapshot", ""))
         self._require_settings()
         self._node.require_master()
         await self._node_sync.sync_and_wait()
         await self._step()
         if (scheduler := self._scheduler) is None:
-            raise NoMasterSecret("there is no master secret with a verified backup", next_step="run site.yml")
+            raise NoMasterSecret("there is no master secret yet", next_step="run site.yml")
         made = None
         with suppress(TimeoutError):
             async with asyncio.timeout(CREATE_TIMEOUT):
-                made = await scheduler.make_now(call)
+                made = await scheduler.make_now()
                 while scheduler is self._scheduler and not scheduler.has_finished_copies(made):
                     await asyncio.sleep(WAITING_STEP_INTERVAL)
                     await self._step()

@@ -12,6 +12,7 @@ from ssod.errors import MSGSPEC_DECODE_ERRORS, NoSuchPath, SnapshotFailed
 from ssod.schemas.base import Problem
 from ssod.schemas.snapshots import SnapshotFiles, SnapshotPartStored
 from ssod.snapshots.jobs import Standby
+from ssod.snapshots.places import describe_error
 from ssod.system.tls import create_client_tls_context, identify_tls_peer
 from ssod.system.tls_files import read_server_keys
 
@@ -61,6 +62,8 @@ class StandbyClient(http.client.HTTPConnection):
             if response.status == http.HTTPStatus.OK:
                 return msgspec.json.decode(response.read(), type=answer_type)
             problem = msgspec.json.decode(response.read(), type=Problem)
+        except OSError as error:
+            raise SnapshotFailed(f"it cannot be reached: {describe_error(error)}", next_step="see `ssoctl status`") from None
         except (http.client.HTTPException, *MSGSPEC_DECODE_ERRORS):
             raise SnapshotFailed("it has given no usable answer") from None
         if problem.type.endswith(NoSuchPath.problem):

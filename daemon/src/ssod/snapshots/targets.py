@@ -9,6 +9,9 @@ from ssod.node.context import ServiceContext
 from ssod.schemas.snapshots import PlaceKind
 from ssod.snapshots.jobs import Standby, Storage
 
+# A place is the subject of an event, and the database limits that.
+MAX_PLACE_NAME_LENGTH = 253
+
 
 def own_directory(config: Config) -> Path:
     return Path(config.server.state_directory, "snapshots")
@@ -16,6 +19,10 @@ def own_directory(config: Config) -> Path:
 
 def own_retention(settings: SnapshotsConfig) -> Retention:
     return Retention(settings.keep_last, settings.keep_daily)
+
+
+def server_place(name: str) -> str:
+    return f"server {name}"[:MAX_PLACE_NAME_LENGTH]
 
 
 def place_kind(target: Storage | Standby) -> PlaceKind:
@@ -26,11 +33,11 @@ def find_targets(config: Config, settings: SnapshotsConfig, context: ServiceCont
     """The places by their names."""
     node, revoked = context.node, frozenset(context.authorizer.revoked_keys)
     targets: dict[str, Storage | Standby] = {
-        f"server {name}": Standby(name, server.address, config.tls, node.rights.is_checked, revoked)
+        server_place(name): Standby(name, server.address, config.tls, node.rights.is_checked, revoked)
         for name, server in node.view.enrolled.items()
         if server.may_become_master and node.view.may_get_keyring(name)
     }
-    targets[f"server {config.server.name}"] = Storage("server", str(own_directory(config)), own_retention(settings))
+    targets[server_place(config.server.name)] = Storage("server", str(own_directory(config)), own_retention(settings))
     for place in settings.places:
         daily = settings.keep_daily if place.keep_daily is None else place.keep_daily
         retention = Retention(place.keep_last or settings.keep_last, daily) if place.delete else None

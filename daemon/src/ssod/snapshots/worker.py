@@ -16,10 +16,10 @@ from ssod.errors import SnapshotFailed, SsodError
 from ssod.schemas.recovery import RecoveryErrorDetails
 from ssod.schemas.snapshots import JobAnswer
 from ssod.snapshots import jobs
-from ssod.snapshots.directory import Directory
+from ssod.snapshots.directory import Directory, OwnDirectory
 from ssod.snapshots.fetch import fetch_snapshot
 from ssod.snapshots.key import create_key
-from ssod.snapshots.places import Place, describe_error, remove_expired, verify_copy
+from ssod.snapshots.places import Place, describe_error, save_copy
 from ssod.snapshots.rclone import RclonePlace
 from ssod.snapshots.standby import StandbyClient
 from ssod.system.memory import protect_memory
@@ -31,20 +31,18 @@ NICENESS = 10
 def _open_place(storage: jobs.Storage) -> Place:
     if storage.kind == "rclone":
         return RclonePlace(storage.path, storage.rclone_config)
-    return Directory(Path(storage.path), is_own=storage.kind == "server")
+    return (OwnDirectory if storage.kind == "server" else Directory)(Path(storage.path))
 
 
 def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copied:
-    name, problem = parse_snapshot_name(snapshot.name), None
-    assert name is not None  # noqa: S101  the writer has made it
-    with Path(snapshot.directory, snapshot.name).open("rb") as source:
+    name, path, problem = parse_snapshot_name(snapshot.name), Path(snapshot.directory, snapshot.name), None
+    if name is None or not path.exists():
+        return jobs.Copied(is_gone=True)
+    with path.open("rb") as source:
         if isinstance(target, jobs.Standby):
             StandbyClient(target).send_snapshot(source, name, snapshot.sha256)
         else:
-            place = _open_place(target)
-            place.put(source, name)
-            verify_copy(place, name, snapshot.sha256, may_delete=target.retention is not None)
-            problem = target.retention and remove_expired(place, name, target.retention)
+            problem = save_copy(_open_place(target), source, name, snapshot.sha256, target.retention)
     return jobs.Copied(sum(os.times()[:4]), problem)
 
 

@@ -31,7 +31,7 @@ async def run_in_worker(job: Job, result_type: type[T], timeout: float) -> T:
         async with asyncio.timeout(timeout):
             output, _ = await process.communicate(msgspec.json.encode(job))
     except TimeoutError:
-        raise SnapshotFailed(f"it has not finished within {timeout:.0f} s") from None
+        raise SnapshotFailed(f"it has not finished within {timeout:.0f} s", next_step="check the storage and the network") from None
     finally:
         if process.returncode != 0:
             with suppress(ProcessLookupError):

@@ -23,7 +23,7 @@ from ssod.db.schema_version import read_stored_schema_version
 from ssod.errors import SnapshotFailed
 from ssod.schemas.base import format_timestamp
 from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
-from ssod.snapshots.directory import Directory
+from ssod.snapshots.directory import OwnDirectory
 from ssod.snapshots.file import About, SnapshotFileWriter, check_snapshot
 from ssod.snapshots.jobs import Made, Make
 from ssod.snapshots.key import SnapshotKey, parse_recipients, read_key_file
@@ -38,21 +38,23 @@ def make_snapshot(job: Make) -> Made:
     database = Database(create_database_engine(job.database.url, job.database.password_file))
     spare = _Spare(Path(job.spare_directory))
     try:
-        made = _write(job, key, database, Directory(Path(job.directory), is_own=True))
+        made = _write(job, key, database, OwnDirectory(Path(job.directory)))
     except OSError as error:
         try:
             made = _write(job, key, database, spare)
         except OSError:
             raise SnapshotFailed(f"{job.directory}: {error.strerror}") from None
-    spare.delete(name for name, _ in spare.list_files() if name != made.name)
+    for name, _ in spare.list_files():
+        if name != made.name:
+            spare.delete(name)
     return made
 
 
-class _Spare(Directory):
+class _Spare(OwnDirectory):
     """A directory in memory. It has only the newest snapshot."""
 
     def __init__(self, path: Path) -> None:
-        super().__init__(path, is_own=True)
+        super().__init__(path)
         self._written = 0
 
     def check_room(self, size: int) -> None:
@@ -62,7 +64,7 @@ class _Spare(Directory):
             raise OSError(errno.EFBIG, "the snapshot is too large for the memory")
 
 
-def _write(job: Make, key: SnapshotKey, database: Database, directory: Directory) -> Made:
+def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory) -> Made:
     keyring = Keyring.from_document(job.keyring)
     series = series_name(job.environment, keyring.environment)
     # Only the recipients can decrypt the file, but it must be tested. So add a recipient whose key ends with this process.

@@ -39,7 +39,10 @@ SERIES = {
         'ssod_info{environment="%s",server="m1",key_id="aa"}': ("1", "1"),
         'ssod_info{environment="%s",server="s1",key_id="bb"}': ("stale", "1"),
     },
-    "SsoSnapshotsOverdue": {'ssod_snapshot_overdue{environment="%s",server="s1",place="p"}': ("0", "1")},
+    "SsoSnapshotsOverdue": {
+        'ssod_snapshot_overdue{environment="%s",server="s1",place="p"}': ("0", "1"),
+        'ssod_snapshot_unsaved_seconds{environment="%s",server="s1",place="p"}': ("0", "1000"),
+    },
     "SsoRolledBack": {
         'ssod_database_losses{environment="%s",server="m1"}': ("0", "1"),
         'ssod_secrets_missing{environment="%s",server="m1"}': ("0", "0"),

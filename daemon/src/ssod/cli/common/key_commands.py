@@ -10,6 +10,7 @@ KEY_COMMANDS = frozenset(
     {
         *(("secret", name) for name in ("backup", "restore", "rotate", "prove")),
         *(("backup", name) for name in ("verify", "shares")),
+        *(("snapshot", name) for name in ("key", "unpack")),
         ("database", "recover"),
         *(("sealing", name) for name in ("create", "pin")),
         *(("original", name) for name in ("key", "decrypt", "import")),

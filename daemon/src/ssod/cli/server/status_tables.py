@@ -10,8 +10,8 @@ from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.core.ha import staleness
 from ssod.schemas.rights import RightsStatus
-from ssod.schemas.snapshots import describe_place
 from ssod.schemas.servers import Server
+from ssod.schemas.snapshots import describe_place
 from ssod.schemas.status import Environment, Sealing, Status, ThisServer
 
 if TYPE_CHECKING:

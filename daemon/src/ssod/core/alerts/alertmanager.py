@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.core.alerts.kinds import ALERT_KINDS
+from ssod.core.alerts.kinds import ALERT_KINDS, ALERT_SNAPSHOTS_OVERDUE
 
 ALERT_RECEIVER_NAME = "ssod"
 
@@ -67,12 +67,12 @@ def encode_alertmanager_message(alert_event: AlertEvent, origin: AlertSource) ->
     """The body of the webhook request, which a hook program reads from its standard input."""
     kind = ALERT_KINDS[alert_event.event]
     group = {"alertname": alert_event.event, "environment": origin.environment}
-    server = {"server": alert_event.subject} if alert_event.subject else {}
-    labels = dict(sorted({**group, "severity": kind.severity.value, **server}.items()))
+    subject = {"place" if alert_event.event == ALERT_SNAPSHOTS_OVERDUE else "server": alert_event.subject}
+    labels = dict(sorted({**group, "severity": kind.severity.value, **(subject if alert_event.subject else {})}.items()))
     annotations = {
         "description": f"{alert_event.detail} {kind.description}".strip(),
         "runbook_url": f"{origin.runbooks.rstrip('/')}/{kind.runbook}.md",
-        "summary": kind.summary.format(environment=origin.environment, server=alert_event.subject, value=alert_event.value),
+        "summary": kind.summary.format(environment=origin.environment, value=alert_event.value, **subject),
     }
     status = "firing" if alert_event.ended_at is None else "resolved"
     ends_at = _format_alert_time(alert_event.ended_at) if alert_event.ended_at is not None else _ALERTMANAGER_ZERO_TIME

@@ -42,8 +42,8 @@ class LocalAlertFacts(NamedTuple):
     but this server does not. `is_unaudited`: the server cannot write its audit log.
 
     `certificate_days` says in how many days the server's certificate expires. If a CA above it expires earlier, the days
-    are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost, and
-    `overdue_snapshots` which places have waited too long.
+    are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost.
+    `snapshot_places` has the name of each place, and a sentence if it is overdue.
     """
 
     server: str
@@ -56,7 +56,7 @@ class LocalAlertFacts(NamedTuple):
     expiring_ca: str | None = None
     takeovers: TakeoverSummary = TakeoverSummary()
     rollback: str | None = None
-    overdue_snapshots: str | None = None
+    snapshot_places: tuple[tuple[str, str | None], ...] = ()
     renewal_problem: str | None = None
 
 
@@ -115,11 +115,15 @@ def evaluate_alert_conditions(
     if view is not None:
         conditions += _master_lost_conditions(view)
         if local.is_master and view.servers is not None:
-            conditions += _environment_alert_conditions(local.server, view, view.servers, thresholds)
+            conditions += _environment_alert_conditions(local, view, view.servers, thresholds)
             conditions += _takeover_alert_conditions(local.takeovers, view.servers)
+            problems = [
+                (ALERT_ROLLED_BACK, "", local.rollback),
+                *((ALERT_SNAPSHOTS_OVERDUE, *each) for each in local.snapshot_places),
+            ]
             conditions += [
-                AlertCondition(event, "", problem is not None, detail=f"{problem}." if problem else "")
-                for event, problem in ((ALERT_ROLLED_BACK, local.rollback), (ALERT_SNAPSHOTS_OVERDUE, local.overdue_snapshots))
+                AlertCondition(event, subject, problem is not None, detail=f"{problem}." if problem else "")
+                for event, subject, problem in problems
             ]
     return conditions
 
@@ -168,9 +172,9 @@ def _takeover_alert_conditions(takeovers: TakeoverSummary, servers: tuple[LastSe
 
 
 def _environment_alert_conditions(
-    name: str, view: EnvironmentAlertFacts, servers: tuple[LastServerReport, ...], thresholds: AlertThresholds
+    local: LocalAlertFacts, view: EnvironmentAlertFacts, servers: tuple[LastServerReport, ...], thresholds: AlertThresholds
 ) -> Iterator[AlertCondition]:
-    now = datetime.fromtimestamp(view.now, UTC)
+    name, now = local.server, datetime.fromtimestamp(view.now, UTC)
     silent = {each.name for each in servers if each.name != name and is_report_stale(each.last_seen, now)}
     for each in servers:
         if each.last_seen is not None:
@@ -187,9 +191,8 @@ def _environment_alert_conditions(
     if view.created_at is not None:
         old = (now - view.created_at).total_seconds() > thresholds.secret_days * 86400
         yield AlertCondition(ALERT_SECRET_OLD, "", old, value=str(thresholds.secret_days))
-    enrolled = {"", *(each.name for each in servers)}
+    subjects = {"", *(each.name for each in servers), *dict(local.snapshot_places)}
     for sent in view.sent:
-        # A removed server cannot report the end of its events, so end them here. Do not end events that only a newer version of
-        # ssod knows.
-        if sent.subject not in enrolled and sent.event in ALERT_KINDS:
+        # End the events of a removed server or place here. Do not end events that only a newer version of ssod knows.
+        if sent.subject not in subjects and sent.event in ALERT_KINDS:
             yield AlertCondition(sent.event, sent.subject, is_active=False)

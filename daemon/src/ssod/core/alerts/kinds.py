@@ -19,7 +19,7 @@ class AlertSeverity(StrEnum):
 
 class AlertKind(NamedTuple):
     """`min_duration` is how many seconds the event must be active before it is sent. `summary` may contain {environment}, {server}
-    and {value}.
+    or {place}, and {value}.
     """
 
     severity: AlertSeverity
@@ -110,7 +110,7 @@ ALERT_KINDS = {
     ALERT_SNAPSHOTS_OVERDUE: AlertKind(
         AlertSeverity.WARNING,
         10,
-        "snapshots of {environment} are overdue",
+        "snapshots of {environment} are overdue in {place}",
         "A recovery from that place would lose changes. `ssoctl snapshot status` says since when, and why.",
         "snapshots-overdue",
     ),
