@@ -71,13 +71,14 @@ def wait_for_worker(master: Server) -> float:
     return time.monotonic()
 
 
-def follow_snapshot(master: Server) -> float:
-    """Wait until both servers have the snapshot that has just begun. Returns the greatest memory of a worker."""
-    before, largest = {each["snapshot"] for each in places_of(master).values()}, 0.0
+def follow_snapshot(master: Server) -> tuple[float, float]:
+    """Wait until both servers have the present snapshot. Returns the greatest memory of a worker, and when the last ran."""
+    before, largest, ended = {each["snapshot"] for each in places_of(master).values()}, 0.0, 0.0
     while (sizes := workers_mb(master)) or any(each["snapshot"] in before for each in places_of(master).values()):
-        largest = max([largest, *sizes])
+        if sizes:
+            largest, ended = max(largest, *sizes), time.monotonic()
         time.sleep(SAMPLE_EVERY)  # between two samples
-    return largest
+    return largest, ended
 
 
 def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
@@ -87,8 +88,9 @@ def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Fig
             log(f"round {number + 1} of {rounds}")
             starts.append(wait_for_worker(master))
             with Reader(master) as busy:
-                memory.append(follow_snapshot(master))
-            seconds.append(time.monotonic() - starts[-1])
+                largest, ended = follow_snapshot(master)
+            memory.append(largest)
+            seconds.append(ended - starts[-1])
             set_password(master, str(number))
             with Reader(master) as quiet:
                 time.sleep(min(QUIET_SECONDS, 3 * seconds[-1]))  # the reader measures during this time

@@ -16,6 +16,8 @@ FIRST_RETRY_DELAY, MAX_RETRY_DELAY = 2.0, 120.0
 MIN_COPY_TIMEOUT = 300.0
 MIN_BYTES_PER_SECOND = 50_000
 MAX_ERROR_LENGTH = 500
+# A copy that mostly waits for a slow place does not keep this host busy, and must not delay the next snapshot.
+MAX_BUSY_PER_CPU_SECOND = 4
 
 
 class Backoff:
@@ -37,8 +39,8 @@ def describe_failure(error: SsodError) -> str:
 
 
 class Copier:
-    """`on_saved` gets a snapshot that was just saved, and the CPU seconds of its copy. It returns the time of the first change
-    that this snapshot lacks.
+    """`on_saved` gets a snapshot that was just saved, and for how many seconds its copy kept this host busy. It returns the time of
+    the first change that this snapshot lacks.
     """
 
     def __init__(
@@ -83,6 +85,7 @@ class Copier:
     async def _copy(self, snapshot: Made, target: Storage | Standby) -> None:
         name = parse_snapshot_name(snapshot.name)
         timeout = MIN_COPY_TIMEOUT + (name.size if name else 0) / MIN_BYTES_PER_SECOND
+        started = self._clock.monotonic()
         try:
             copied = await run_in_worker(Copy(snapshot, target), Copied, timeout)
         except SnapshotFailed as error:
@@ -94,7 +97,8 @@ class Copier:
             self.note_failure("the snapshot was removed from the master before it was copied; the next one replaces it")
             return
         self._backoff.reset()
-        unsaved_since = self._on_saved(snapshot, copied.cpu_seconds)
+        busy = min(self._clock.monotonic() - started, MAX_BUSY_PER_CPU_SECOND * copied.cpu_seconds)
+        unsaved_since = self._on_saved(snapshot, busy)
         self.state = PlaceState(self.state.name, self.state.kind, snapshot.name, snapshot.taken_at, unsaved_since)
         if copied.retention_problem is not None and self._retention_problem is None:
             self._warn(f"old snapshots in {self.state.name} cannot be removed: {copied.retention_problem}")

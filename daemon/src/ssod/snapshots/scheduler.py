@@ -117,9 +117,9 @@ class SnapshotScheduler(ServiceBase):
             if self._newest is not None:
                 self._copiers[name].copy_if_due(self._newest, target)
 
-    def _on_saved(self, snapshot: Made, cpu_seconds: float) -> int | None:
+    def _on_saved(self, snapshot: Made, busy: float) -> int | None:
         if self._last_run is not None:
-            self._last_run = self._last_run._replace(busy=self._last_run.busy + cpu_seconds)
+            self._last_run = self._last_run._replace(busy=self._last_run.busy + busy)
         if snapshot is self._newest:
             return None if self._changed_at is None else self._monitor.to_database_time(self._changed_at)
         return snapshot.taken_at if self._last_change > snapshot.began else None
@@ -140,6 +140,7 @@ class SnapshotScheduler(ServiceBase):
         self._backoff.reset()
         self._newest, self._last_run = made, LastRun(started, self._node.clock.monotonic() - started)
         self._changed_at = made.began if self._last_change > made.began else None
+        self._update_copiers()
         return made
 
     async def _prepare_job(self) -> Make:
