@@ -45,6 +45,7 @@ def test_three_renewals_are_installed_and_served(env: Environment) -> None:
 
 def test_site_changes_nothing_after_a_renewal(env: Environment) -> None:
     serials = {host: served_serial(env, host) for host in HOSTS}
+    assert env.run_playbook("renew_certificates", "--check", "--diff").changes == []
     assert env.run_playbook("site").changes == []
     assert {host: served_serial(env, host) for host in HOSTS} == serials
 
