@@ -168,11 +168,13 @@ def test_each_step_of_a_rotation_is_saved_without_waiting_for_the_interval(fleet
 @pytest.mark.slow
 @pytest.mark.needs("age")
 def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet: FleetFactory, tmp_path: Path) -> None:
-    master = fleet("m1", prepare=with_snapshots())["m1"]
+    master = fleet("m1", prepare=with_snapshots("interval = 86400"))["m1"]
+    set_password(master, "value")
+    with_old_key = create(master)[0]
     passphrase, key_file = private_file(tmp_path / "passphrase", PASSPHRASE), master.root / "snapshot-key.json"
     assert ssoctl("snapshot", "key", "--output", key_file, "--passphrase-file", passphrase).returncode == 0
-    set_password(master, "value")
-    file = master.root / "snapshots" / create(master)[0]
+    wait_for(lambda: places_of(master)["server m1"]["snapshot"] > with_old_key, "a snapshot follows the new key")
+    file = master.root / "snapshots" / places_of(master)["server m1"]["snapshot"]
 
     done = ssoctl("snapshot", "unpack", file, "--output", tmp_path / "out", "--passphrase-file", passphrase)
     assert done.returncode == 0, done.stderr

@@ -16,17 +16,6 @@
   ansible.builtin.include_tasks: make_backup.yml
   when: _sso_current_master is truthy
 
-# Otherwise the newest snapshot could need the old passphrase, which may be lost. site.yml and a rotation make one anyway.
-- name: Make a snapshot with the new key
-  holdfast.sso.host_summary:
-    config: /etc/ssod/ssod.toml
-    try_places: true
-    caller: "{{ _sso_master_operator }}"
-  become: true
-  delegate_to: "{{ _sso_current_master }}"
-  run_once: true
-  when: __sso_made_snapshot_key.changed | default(false) # noqa: no-handler
-
 - name: Show where the backup is
   ansible.builtin.debug:
     msg:

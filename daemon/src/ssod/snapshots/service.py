@@ -1,6 +1,7 @@
 """Runs a scheduler while this server is the master, and answers requests about snapshots."""
 
 import asyncio
+import os
 from contextlib import suppress
 
 from ssod.common.ports import Call
@@ -76,15 +77,23 @@ class SnapshotService(ServiceBase):
             environment = node.view.environment
             if settings is None or node.mastership is not Mastership.ACTIVE or environment is None or not environment.keys:
                 return
+            key_written_at = await self._read_key_time(settings)
             if self._scheduler is None:
                 stored = await self.monitor.refresh()
                 self._scheduler = SnapshotScheduler(self._context, self._config, settings, self._repository, self.monitor, stored)
             # The change feed does not report these changes. They include each step of a rotation.
             state = (environment.keys, environment.backup, environment.next_key, environment.roster, self._rotation.phase)
-            if state != self._environment_state:
-                self._environment_state = state
+            if (state, key_written_at) != self._environment_state:
+                self._environment_state = state, key_written_at
                 self._scheduler.note_change(is_urgent=True)
             await self._scheduler.step()
+
+    async def _read_key_time(self, settings: SnapshotsConfig) -> float | None:
+        """After a change of the key, a snapshot is urgent, because the old passphrase may be lost."""
+        try:
+            return await self._context.disk_executor(os.path.getmtime, settings.key_file)
+        except OSError:  # the scheduler reports this
+            return None
 
     def _require_settings(self) -> SnapshotsConfig:
         if self._config.snapshots is None:
