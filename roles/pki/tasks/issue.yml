@@ -9,7 +9,7 @@
     host: "{{ inventory_hostname }}"
     names: "{{ _sso_certificate_sans }}"
     for_ssod: "{{ _sso_certificate_is_servers }}"
-    days: "{{ sso_certificate_days | default(omit, true) }}"
+    days: "{{ sso_certificate_days | default(0, true) | int or omit }}"
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"
     found_in: "{{ sso_certificate_directory }}"

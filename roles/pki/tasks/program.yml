@@ -17,7 +17,7 @@
     pki_dir: "{{ _sso_pki_dir }}"
     issuer: "{{ _sso_ca_issuer }}"
     authorities: "{{ _sso_ca_trusted }}"
-    days: "{{ sso_certificate_days | default(omit, true) }}"
+    days: "{{ sso_certificate_days | default(0, true) | int or omit }}"
     renew_days: "{{ sso_certificate_renew_days }}"
   register: __sso_program
 
