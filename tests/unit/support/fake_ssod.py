@@ -233,6 +233,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
                 "expires_at": "2027-11-23T12:00:00Z",
                 "days_left": 365,
                 "expiring_authority": "",
+                "renewal_problem": None,
                 "issuer": "ca" * 32,
                 "authorities": ["ca" * 32],
                 "revoked": False,
