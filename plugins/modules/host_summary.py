@@ -125,7 +125,7 @@ def has_untried_place(status: Fields) -> bool:
     return not places or any(not place["snapshot"] and not place["error"] for place in places)
 
 
-def read_server(module: SsoModule) -> Fields:
+def read_server(module: SsoModule, config: str) -> Fields:
     server: Fields = {"is_master": False, "snapshots": None, "backup": None, "problem": None}
     try:
         status = module.api.get("status")
@@ -136,7 +136,7 @@ def read_server(module: SsoModule) -> Fields:
             except SsodError as error:
                 module.warn(f"the snapshot that tries the places has not succeeded: {error.full_message()}")
             status = module.api.get("status")
-        server["snapshots"] = status.get("snapshots")
+        server["snapshots"] = status.get("snapshots") or ({"places": []} if "\n[snapshots]\n" in config else None)  # it may not know them yet
     except SsodError as error:
         return {**server, "problem": error.full_message()}
     try:
@@ -153,7 +153,7 @@ def main() -> None:
         module.exit_unchanged(
             certificates={service: pem for service, pem in certificates.items() if pem},
             notifies=event_receivers(config) + alertmanager_receivers(read_text(module.params["alertmanager"])),
-            server=read_server(module) if config else None,
+            server=read_server(module, config) if config else None,
         )
 
 

@@ -56,8 +56,10 @@ needs_restart:
 """
 
 import os
+import pathlib
 import pwd
 import re
+import stat
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
@@ -92,11 +94,25 @@ def is_writable(module: AnsibleModule, path: str) -> bool:
     return bool(module.run_command(["runuser", "-u", module.params["user"], "--", "test", "-d", path, "-a", "-w", path, "-a", "-x", path])[0] == 0)
 
 
+def can_be_replaced(path: str) -> bool:
+    """Whether anybody but root can change where this path leads. Root would then give away a directory of their choice."""
+    for child in (pathlib.Path(path), *list(pathlib.Path(path).parents)[:-1]):
+        parent = child.parent.stat()
+        is_protected = parent.st_mode & stat.S_ISVTX and os.path.lexists(child) and child.lstat().st_uid == 0
+        if parent.st_uid != 0 or (parent.st_mode & 0o022 and not is_protected):
+            return True
+    return False
+
+
 def find_obstacle(path: str, user: str) -> str | None:
     """Why this module must not give the directory to the user."""
+    parent = os.path.dirname(path)
+    if not os.path.isdir(parent):
+        return f"{parent} does not exist: mount or make it"
+    if os.path.realpath(path) != path or can_be_replaced(path):
+        return f"its path has a link, or another user could put one there: make it yourself, and let the user {user} write to it"
     if not os.path.lexists(path):
-        parent = os.path.dirname(path)
-        return None if os.path.isdir(parent) else f"{parent} does not exist: mount or make it"
+        return None
     if os.stat(path).st_uid != 0 or set(os.listdir(path)) - {"lost+found"}:
         return f"it has other content or another owner: let the user {user} write to it, or name a new directory in it"
     return None

@@ -51,7 +51,7 @@ class SiteRun:
 def summarize_site(run: SiteRun) -> str:
     heading = f"SUMMARY of environment {run.environment}" + (", as it is now: check mode has changed nothing" if run.check_mode else "")
     if not any(report["certificates"] or report["server"] for report in run.answers.values()):
-        return f"{heading}\nNo host of this run is set up yet."
+        return f"{heading}\nNo host of this run has an SSO server, a database or Prometheus yet."
     silent = sorted(set(run.reports) - set(run.answers))
     lines = [heading, *([f"Not asked, so not covered here: {_join_some(silent)}"] if silent else [])]
     return "\n".join([*lines, *_files_to_keep(run), *_snapshots(run), _notified(run), *_expiry(run)])

@@ -102,6 +102,7 @@
 
 - name: Give the standbys the key for snapshots
   ansible.builtin.import_tasks: snapshot_key.yml
+  ignore_errors: true  # noqa: ignore-errors  a standby must not stop a backup or a rotation. The next site.yml fails if it still lacks the key
 
 - name: Check that the copies of the backup are in their places
   ansible.builtin.include_tasks: copies.yml

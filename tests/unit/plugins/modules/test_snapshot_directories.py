@@ -61,6 +61,16 @@ def test_an_empty_directory_of_another_user_keeps_its_owner(parent: pathlib.Path
     assert (parent / "place").stat().st_uid == 4242
 
 
+@pytest.mark.parametrize("name", ["theirs/link", "theirs/new"])
+def test_nothing_is_given_away_through_a_directory_of_another_user(parent: pathlib.Path, name: str) -> None:
+    for each in ("theirs", "sbin"):
+        (parent / each).mkdir()
+    os.chown(parent / "theirs", 4242, 4242)
+    (parent / "theirs/link").symlink_to(parent / "sbin")
+    assert "another user could" in prepare(parent, name).output
+    assert ((parent / "sbin").owner(), (parent / "theirs/new").exists()) == ("root", False)
+
+
 def test_no_directory_is_made_below_a_missing_one(parent: pathlib.Path) -> None:
     assert f"{parent}/nas does not exist" in prepare(parent, "nas/place").output
     assert not (parent / "nas").exists()

@@ -112,7 +112,7 @@ def test_nothing_is_claimed_without_an_answer_of_ssod(summarize: Summarize) -> N
 def test_check_mode_on_empty_hosts_promises_nothing(summarize: Summarize) -> None:
     assert summarize({"m1": {"certificates": {}, "notifies": [], "server": None}}, check_mode=True).splitlines() == [
         "SUMMARY of environment prod, as it is now: check mode has changed nothing",
-        "No host of this run is set up yet.",
+        "No host of this run has an SSO server, a database or Prometheus yet.",
     ]
 
 
