@@ -114,6 +114,11 @@ servers:
   returned: success
   type: list
   elements: dict
+snapshots:
+  description: What each place has saved, as C(ssoctl snapshot status --json) shows it. V(none) if snapshots are off.
+  returned: success
+  type: dict
+  version_added: 0.2.0
 rights:
   description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
   returned: success
@@ -210,6 +215,7 @@ def main() -> None:
             # None means "not known". An empty list would mean that no server is enrolled.
             servers=None if servers is None else [server_view(server) for server in servers],
             rights=status.get("rights"),
+            snapshots=status.get("snapshots"),
             everywhere=everywhere,
             selftest=selftest,
             revocations=module.api.get("revocations")["revocations"] if module.params["revocations"] else None,

@@ -58,6 +58,12 @@ def test_nothing_changes_if_ssod_cannot_check_the_signature(rig: Rig, ssod: Fake
     assert not rig.run("server", name="s1", address="s1.example.com:7443").changed
 
 
+def test_info_returns_the_places_of_snapshots(rig: Rig, ssod: FakeSsod) -> None:
+    snapshots = {"places": [], "sentence": "no place has a snapshot"}
+    ssod.overrides["GET /v1/status"] = ssod.get_status() | {"snapshots": snapshots}
+    assert rig.run("server_info")["snapshots"] == snapshots
+
+
 def test_info_returns_the_check_of_rights_or_none_from_an_older_ssod(rig: Rig, ssod: FakeSsod) -> None:
     assert rig.run("server_info")["rights"] == ssod.get_status()["rights"]
     older = {name: value for name, value in ssod.get_status().items() if name != "rights"}
