@@ -1,7 +1,7 @@
 ---
-# ansible-playbook holdfast.sso.drill -i INVENTORY [-e sso_drill_host=HOST] [-e sso_drill_sample=VALUES]
-# Checks in a temporary place that this environment could be recovered from its newest dump and backup. Nothing in the environment changes.
-# Exit code 0 means that it could. With any other code, the report gives the reason.
+# ansible-playbook holdfast.sso.drill -i INVENTORY [-e sso_snapshot=NAME] [-e sso_drill_host=HOST] [-e sso_drill_sample=VALUES]
+# Checks in a temporary place that this environment could be recovered from its newest snapshot, and from its newest dump if there is one.
+# Nothing in the environment changes. Exit code 0 means that it could. With any other code, the report gives the reason.
 - name: Find a host that answers
   hosts: "{{ sso_drill_host | default('sso_database' if groups['sso_database'] | default([]) else 'sso_servers') }}"
   become: true

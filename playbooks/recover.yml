@@ -1,8 +1,9 @@
 ---
+# ansible-playbook holdfast.sso.recover -i NEW_INVENTORY -e sso_recover_snapshot=FILE_OR_PLACE [-e sso_backup_passphrase_file=FILE]
 # ansible-playbook holdfast.sso.recover -i NEW_INVENTORY -e sso_recover_dump=FILE -e sso_recover_secret=FILE [-e sso_backup_passphrase_file=FILE]
-# Recovers an environment to empty hosts. It needs a dump of the database, a backup of the master secret, and the passphrase, key or shares
-# that open this backup. Host names, CA and Unix groups may differ from the old ones. After an interruption, run it again with the same
-# arguments. Try it first with --check.
+# Recovers an environment to empty hosts. It needs a snapshot, or a dump of the database and a backup of the master secret. It also needs the
+# passphrase, key or shares that open them. Host names, CA and Unix groups may differ from the old ones. After an interruption, run it again
+# with the same arguments. Try it first with --check.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import make_jinja_filter
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import environment, recovery, servers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import environment, recovery, servers, snapshot_source
 
 
 class FilterModule:
@@ -22,4 +22,7 @@ class FilterModule:
             "removal_errors": servers.removal_errors,
             "restart_order": servers.restart_order,
             "secret_backups": recovery.secret_backups,
+            "snapshot_choice": snapshot_source.snapshot_choice,
+            "snapshot_faults": snapshot_source.snapshot_faults,
+            "snapshot_recovery_id": snapshot_source.snapshot_recovery_id,
         }

@@ -48,6 +48,18 @@ DOCUMENTATION:
       description: For each host, the parts of an environment that it already has, and the SHA-256 of the dump that they belong to.
       type: dict
       default: {}
+    snapshot:
+      description: The C(sso_recover_snapshot). With it, the dump and the backup need not exist yet.
+      type: str
+      default: ""
+    rclone_config:
+      description: The configuration of rclone, a file on the control node.
+      type: str
+      default: ""
+    has_files:
+      description: Whether C(sso_recover_dump) or C(sso_recover_secret) is set.
+      type: bool
+      default: false
 
 EXAMPLES: |
   - name: Refuse the recovery, with every reason

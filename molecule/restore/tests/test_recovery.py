@@ -93,6 +93,8 @@ def test_drill_opens_a_sample_of_every_application(env: Environment, backups: Pa
     report.seconds("drill", drill.seconds)
     report.figures |= {f"drill_{step}_seconds": seconds for step, seconds in result["seconds"].items()}
     assert result["ok"]
+    assert result["database"]["path"] == str(newest_manifest(backups).with_name("database.dump"))
+    assert result["snapshot"]["proved"]["environment_id"] == result["proved"]["environment_id"]
     assert "GREEN" in drill.output
     decrypted_counts = {each["name"]: each["opened"] for each in result["proved"]["applications"]}
     assert decrypted_counts["payroll"] == decrypted_counts["teams"] == 1
@@ -104,7 +106,7 @@ def test_drill_fails_for_one_changed_byte(name: str, env: Environment, backups: 
     original = path.read_bytes()
     middle = len(original) // 2
     path.write_bytes(original[:middle] + bytes([original[middle] ^ 1]) + original[middle + 1 :])
-    refusal = env.run_failing_playbook("drill")
+    refusal = env.run_failing_playbook("drill", "-e", "sso_snapshot=none")
     path.write_bytes(original)
     assert "RED" in refusal.output
     assert f"{name} is not what was written there" in refusal.output

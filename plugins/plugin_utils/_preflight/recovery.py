@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether an environment can be recovered from a dump of its SSO database and a backup of its master secret."""
+"""Decides whether an environment can be recovered from a snapshot, or from a dump of its SSO database and a backup of its master secret."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshot_source import local_file
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,6 +31,9 @@ class RecoveryPreflight:
     engine: str = "postgresql"
     version: int = 0
     holds: t.Mapping[str, t.Sequence[str]] | None = None
+    snapshot: str = ""
+    rclone_config: str = ""
+    has_files: bool = False
 
     @property
     def dump_engine(self) -> str:
@@ -55,15 +59,31 @@ def recovery_errors(recovery: RecoveryPreflight) -> list[str]:
 
 
 def _recovery_file_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
-    if not os.path.isfile(recovery.dump):
-        yield "sso_recover_dump is not a file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database"
-    if not os.path.isfile(recovery.secret):
+    if recovery.snapshot:
+        yield from _snapshot_errors(recovery)
+    elif not os.path.isfile(recovery.dump):
+        yield (
+            "sso_recover_dump is not a file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database. Or recover from a"
+            " snapshot: -e sso_recover_snapshot=FILE_OR_PLACE"
+        )
+    if not recovery.snapshot and not os.path.isfile(recovery.secret):
         yield "sso_recover_secret is not a file on this control node: -e sso_recover_secret=FILE, the backup of the master secret"
     if recovery.opener_fault:
         yield (
             f"{recovery.opener_fault} (the passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
             " or opened shares in sso_backup_share_files)"
         )
+
+
+def _snapshot_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
+    if recovery.has_files:
+        yield "sso_recover_snapshot replaces sso_recover_dump and sso_recover_secret: give either the snapshot or the two files"
+    if local_file(recovery.snapshot) or recovery.snapshot.startswith("/"):
+        return
+    if ":" not in recovery.snapshot:
+        yield "sso_recover_snapshot is not a file on this control node, a full path on the first server, or REMOTE:PATH of rclone"
+    elif not os.path.isfile(recovery.rclone_config):
+        yield f"{recovery.rclone_config} is not a file on this control node: -e sso_snapshot_rclone_config=FILE, which defines the remote of rclone"
 
 
 def _recovery_inventory_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:

@@ -4,11 +4,13 @@ sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{
 sso_backup_dir: "{{ sso_control_dir }}/backup"
 sso_backup_passphrase_file: "{{ sso_backup_dir }}/passphrase"
 sso_environment_backup_dir: "{{ sso_backup_dir }}/environment"
+sso_snapshot_rclone_config: "{{ sso_control_dir }}/rclone.conf"
 
 # scripts/reference generates the rest of this file from meta/argument_specs.yml.
 sso_environment: default
 sso_topology: standby_promotion
 sso_backup_share_files: []
 sso_drill_sample: 100
-sso_recover_principals: {}
+sso_snapshot: ""
 sso_operator: root
+sso_recover_principals: {}

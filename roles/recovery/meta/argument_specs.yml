@@ -60,11 +60,30 @@ argument_specs:
       sso_drill_report_dir:
         description: Directory on the control node for the reports. By default C(drills) in O(sso_environment_backup_dir).
         type: path
+      sso_snapshot:
+        description:
+          - The only snapshot that the drill tests. It is a name that C(ssoctl snapshot list) shows, C(PLACE/NAME), a place, or a file on the control
+            node. With V(none), the drill tests only the dump.
+          - By default, the drill tests the newest snapshot, and also the newest dump if there is one.
+        type: str
+        default: ""
+      sso_operator: &operator
+        description: Unix user who sends the requests of playbooks to C(ssod).
+        type: str
+        default: root
   recover_preflight:
     short_description: Refuse a recovery that cannot work, and record on the hosts which dump they get
     description: First step of C(recover.yml). Run it on all hosts of the new environment.
     options: &recover
       <<: *options
+      sso_recover_snapshot:
+        description:
+          - The snapshot to recover from, instead of O(sso_recover_dump) and O(sso_recover_secret).
+          - It is a file on the control node, C(PLACE/NAME), or a place, which stands for its newest snapshot. The first server reads the place.
+        type: str
+      sso_snapshot_rclone_config:
+        description: File on the control node with the remotes of rclone. By default C(rclone.conf) in O(sso_control_dir).
+        type: path
       sso_recover_dump:
         description: The dump of the SSO database on the control node.
         type: path
@@ -85,7 +104,4 @@ argument_specs:
     description: Last step of C(recover.yml). Run it on all servers.
     options:
       <<: *recover
-      sso_operator:
-        description: Unix user who sends the requests of playbooks to C(ssod).
-        type: str
-        default: root
+      sso_operator: *operator

@@ -4,7 +4,8 @@
   ansible.builtin.assert:
     that: sso_database_engine != 'external'
     fail_msg: >-
-      sso_database_engine is external: ask the people who run the SSO database to dump it (pg_dump --format=custom). Then make a backup of the
+      sso_database_engine is external: rely on snapshots (drill.yml tests them), or
+      ask the people who run the SSO database to dump it (pg_dump --format=custom). Then make a backup of the
       master secret (backup_secret.yml), and keep both together
     quiet: true
 

@@ -7,86 +7,23 @@
     - name: Make sure that there is a suitable ssod
       ansible.builtin.include_tasks: prover.yml
 
-    - name: Record the time
-      ansible.builtin.set_fact:
-        _sso_carried_from: "{{ now().timestamp() }}"
-
     - name: Copy the files to the scratch place
       ansible.builtin.copy:
         src: "{{ item.src }}"
         dest: "{{ _sso_scratch }}/{{ item.dest }}"
         owner: root
         group: root
-        mode: "{{ item.mode }}"
+        mode: "0600"
       loop:
-        - {src: sso-prove, dest: sso-prove, mode: "0755"}
-        - {src: sso-dump-kind, dest: sso-dump-kind, mode: "0755"}
-        - {src: "{{ _sso_proved_dump }}", dest: dump, mode: "0600"}
-        - {src: "{{ _sso_proved_secret }}", dest: secret.age, mode: "0600"}
+        - {src: "{{ _sso_proved_dump }}", dest: dump}
+        - {src: "{{ _sso_proved_secret }}", dest: secret.age}
       loop_control:
         label: "{{ item.dest }}"
       changed_when: false
       diff: false
 
-    - name: Create the only user of the scratch place
-      ansible.builtin.copy:
-        content: |
-          root:x:0:0:root:/root:/usr/sbin/nologin
-          proof:x:61000:61000::/:/usr/sbin/nologin
-        dest: "{{ _sso_scratch }}/passwd"
-        mode: "0644"
-      changed_when: false
-
-    - name: Make a directory in memory for what opens the backup
-      ansible.builtin.file:
-        path: "{{ _sso_credentials_on_host }}"
-        state: directory
-        owner: root
-        mode: "0700"
-      changed_when: false
-
-    - name: Copy what opens the backup to the host, into memory
-      holdfast.sso.secret_copy:
-        src: "{{ item.0 }}"
-        dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
-        owner: root
-      loop: "{{ _sso_opener_files | zip(_sso_openers) | list }}"
-      loop_control:
-        label: "{{ item.1 }}"
-      vars:
-        ansible_remote_tmp: "{{ _sso_memory }}"
-      changed_when: false
-
-    - name: Record how long the copying took
-      ansible.builtin.set_fact:
-        _sso_carried_seconds: "{{ (now().timestamp() - (_sso_carried_from | float)) | round(2) }}"
-
     - name: Restore the dump and open it with the backup
-      ansible.builtin.shell: >-
-        systemd-run --wait --pipe --quiet --collect --unit={{ _sso_proof_unit }}
-        {{ (_sso_sandbox + _sso_handed_over + _sso_proof_properties) | map('regex_replace', '^', '--property=') | map('ansible.builtin.quote') | join(' ') }}
-        /usr/bin/python3 -I {{ _sso_scratch }}/sso-prove {{ _sso_proved_engine }} {{ _sso_prover }}
-        {{ _sso_opener }} {{ sso_drill_sample | int }} <{{ _sso_scratch }}/dump
-      register: __sso_proof_run
-      changed_when: false
-      failed_when: false  # the caller evaluates the result
-
-    - name: Record the result
-      ansible.builtin.set_fact:
-        _sso_proof: "{{ __sso_proof_run.stdout | from_json if __sso_proof_run.rc == 0 else {'refused': _sso_words} }}"
-      vars:
-        _sso_words: >-
-          the proof did not run on {{ inventory_hostname }} (status {{ __sso_proof_run.rc }}; journalctl -u {{ _sso_proof_unit }} there says more):
-          {{ (__sso_proof_run.stderr or __sso_proof_run.stdout) | trim }}
+      ansible.builtin.import_tasks: sandbox.yml
   always:
-    - name: Remove what opens the backup from the host
-      ansible.builtin.file:
-        path: "{{ _sso_credentials_on_host }}"
-        state: absent
-      changed_when: false
-
-    - name: Remove the scratch place
-      ansible.builtin.file:
-        path: "{{ _sso_scratch }}"
-        state: absent
-      changed_when: false
+    - name: Remove the scratch place and the keys
+      ansible.builtin.import_tasks: clean_up.yml

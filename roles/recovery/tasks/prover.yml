@@ -2,7 +2,7 @@
 # Installs this version of ssod in the scratch place, if the host has no ssod that can run the proof.
 - name: Check whether this host has a suitable ssod
   ansible.builtin.command:
-    argv: [/opt/ssod/current/bin/ssoctl, rights, --help]  # only a suitable ssod has this command
+    argv: [/opt/ssod/current/bin/ssoctl, snapshot, unpack, --help]  # only a suitable ssod has this command
   register: __sso_prover
   changed_when: false
   failed_when: false  # a host without ssod, or with an older version, gets one in the scratch place
@@ -40,8 +40,10 @@
     _sso_ssoctl_in_path: "{{ _sso_scratch }}/ssod/ssoctl"
     # Do not touch the new files of the host's own ssod, which are waiting for a restart.
     _sso_files: []
+    _sso_is_scratch: true
   when: __sso_prover.rc != 0
 
-- name: Record the path of ssoctl
+- name: Record the path of ssoctl, and when the copying of files begins
   ansible.builtin.set_fact:
+    _sso_carried_from: "{{ now().timestamp() }}"
     _sso_prover: "{{ '/opt/ssod' if __sso_prover.rc == 0 else _sso_scratch ~ '/ssod' }}/current/bin/ssoctl"

@@ -139,14 +139,5 @@
       ansible.builtin.shell: "set -eu; cd /\n{{ _sso_engine.publish }}"
       changed_when: true
   always:
-    - name: Remove what opens the backup from the host
-      ansible.builtin.file:
-        path: "{{ _sso_credentials_on_host }}"
-        state: absent
-      changed_when: false
-
-    - name: Remove the scratch place
-      ansible.builtin.file:
-        path: "{{ _sso_scratch }}"
-        state: absent
-      changed_when: false
+    - name: Remove the scratch place and the keys
+      ansible.builtin.import_tasks: clean_up.yml

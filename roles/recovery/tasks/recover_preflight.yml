@@ -1,26 +1,7 @@
 ---
 # Runs on all hosts of the new environment. It refuses a recovery that cannot work, and marks the hosts as belonging to this dump.
 - name: Read the files
-  delegate_to: localhost
-  run_once: true
-  vars:
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
-  when: _sso_recover_dump is file
-  block:
-    - name: Check the type of the dump
-      ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", -I, "{{ role_path }}/files/sso-dump-kind", "{{ _sso_recover_dump }}"]
-      register: __sso_dump_kind
-      changed_when: false
-      check_mode: false
-
-    - name: Read the checksum of the dump
-      ansible.builtin.stat:
-        path: "{{ _sso_recover_dump }}"
-        checksum_algorithm: sha256
-      register: __sso_recovered_dump
+  ansible.builtin.import_tasks: read_dump.yml
 
 # The mark records to which dump the data on a host belongs, so that an interrupted recovery can continue.
 - name: Check whether this host already has an environment
@@ -73,9 +54,13 @@
     quiet: true
   run_once: true
 
+- name: Unpack the snapshot, unless this run continues a recovery
+  ansible.builtin.include_tasks: recover_snapshot.yml
+  when: _sso_recover_snapshot != '' and _sso_recover_sha256 not in _sso_holding.values() | flatten
+
 - name: Mark this host as belonging to this dump
   ansible.builtin.copy:
-    content: "{{ __sso_recovered_dump.stat.checksum }}\n"
+    content: "{{ _sso_recover_sha256 }}\n"
     dest: "{{ _sso_recovery_mark }}"
     owner: root
     group: root

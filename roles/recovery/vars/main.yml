@@ -52,14 +52,24 @@ _sso_sandbox:
   - MemorySwapMax=0
   - LimitMEMLOCK=infinity
   - KeyringMode=private
-  - "LoadCredential=secret.age:{{ _sso_scratch }}/secret.age"
+_sso_backup_handed_over: ["LoadCredential=secret.age:{{ _sso_scratch }}/secret.age"]
 _sso_handed_over: >-
   {{ _sso_openers | zip(_sso_openers) | map('join', ':' ~ _sso_credentials_on_host ~ '/') | map('regex_replace', '^', 'LoadCredential=') | list }}
 # The real environment may be on the same host, so the proof gets no access to it.
-_sso_proof_properties:
+_sso_proof_limits:
   - CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_CHOWN
   - "InaccessiblePaths=-/etc/ssod -/var/lib/ssod -/run/ssod -/etc/postgresql -/var/lib/postgresql -/run/postgresql -/var/backups"
   - "BindReadOnlyPaths={{ _sso_scratch }}/passwd:/etc/passwd"
+# A snapshot contains its backup. If a recovery has made the directory `unpacked`, the proof leaves the snapshot's files there.
+_sso_proof_properties: >-
+  {{ _sso_sandbox + _sso_handed_over + _sso_proof_limits
+     + (['ReadWritePaths=-' ~ _sso_scratch ~ '/unpacked'] if _sso_proved_engine == 'snapshot' else _sso_backup_handed_over) }}
+_sso_proof_input: "{{ _sso_fetched.file if _sso_proved_engine == 'snapshot' else _sso_scratch ~ '/dump' }}"
+
+# What `ssoctl snapshot fetch` has said about the snapshot in the scratch place. Empty if it has refused.
+_sso_fetched: "{{ __sso_snapshot_fetch.stdout | from_json if __sso_snapshot_fetch.rc == 0 else {} }}"
+_sso_snapshot_dir: "{{ _sso_state }}/snapshots"
+_sso_rclone_config: "{{ sso_snapshot_rclone_config | holdfast.sso.full_path }}"
 
 # Variables of the drill. A drill sets up no new hosts, so it estimates their setup time from the last real recovery.
 _sso_newline: "\n"
@@ -69,24 +79,34 @@ _sso_recoveries_dir: "{{ _sso_environment_backup_dir }}/recoveries"
 _sso_recoveries: "{{ query('ansible.builtin.fileglob', _sso_recoveries_dir ~ '/*.json') | sort }}"
 _sso_drill_proof: "{{ _sso_proof.proof | default(none) if not _sso_faults else none }}"
 _sso_drill_seconds: "{{ {'carry': _sso_carried_seconds | float} | combine(_sso_proof.seconds) if _sso_drill_proof else {} }}"
+# Without sso_snapshot, the drill tests the dump too. A snapshot is nearly always newer, so a drill of only the newer one would never test a dump.
+_sso_drills_dump: "{{ sso_snapshot in ['', 'none'] and (_sso_pair_directory != '' or _sso_choice.source == '') }}"
+_sso_drill_faults: "{{ _sso_dump_test.faults | default([]) + _sso_snapshot_test.faults | default([]) }}"
+_sso_drilled_files: "{{ 'its newest files' if sso_snapshot in ['', 'none'] else sso_snapshot }}"
+_sso_first_test: "{{ _sso_dump_test or _sso_snapshot_test }}"
 _sso_report:
   format: holdfast drill 1
   date: "{{ _sso_drilled_at }}"
   environment: "{{ sso_environment }}"
-  ok: "{{ _sso_drill_proof is truthy }}"
-  faults: "{{ _sso_faults or ([_sso_proof.refused] if not _sso_drill_proof else []) }}"
+  ok: "{{ _sso_drill_faults | length == 0 }}"
+  faults: "{{ _sso_drill_faults }}"
   host: "{{ inventory_hostname }}"
-  database: "{{ _sso_manifest.database | combine({'path': _sso_pair_directory ~ '/' ~ _sso_manifest.database.file, 'made_at': _sso_manifest.made_at}) }}"
-  secret: "{{ _sso_secret }}"
-  proved: "{{ _sso_drill_proof }}"
-  seconds: "{{ _sso_drill_seconds }}"
+  database: "{{ _sso_first_test.database }}"
+  secret: "{{ _sso_first_test.secret }}"
+  proved: "{{ _sso_first_test.proved }}"
+  seconds: "{{ _sso_first_test.seconds }}"
+  snapshot: "{{ _sso_snapshot_test or none }}"
   recovery_seconds:
-    files: "{{ (_sso_drill_seconds.values() | sum) | round(1) if _sso_drill_proof else none }}"
+    files: "{{ (_sso_first_test.seconds.values() | sum) | round(1) if _sso_first_test.proved else none }}"
     hosts: "{{ (lookup('ansible.builtin.file', _sso_recoveries | last) | from_json).seconds if _sso_recoveries else none }}"
 
 # Variables of the recovery. First, every new host stores the SHA-256 of the dump, which shows which recovery the host belongs to.
-_sso_recover_dump: "{{ sso_recover_dump | default('', true) | holdfast.sso.full_path }}"
-_sso_recover_secret: "{{ sso_recover_secret | default('', true) | holdfast.sso.full_path }}"
+# A recovery from a snapshot first unpacks it to the control node. A place soon has newer snapshots, so a later run finds the files by its argument.
+_sso_recover_snapshot: "{{ sso_recover_snapshot | default('', true) }}"
+_sso_unpacked_dir: "{{ _sso_recoveries_dir }}/{{ _sso_recover_snapshot | holdfast.sso.snapshot_recovery_id }}"
+_sso_recover_dump: "{{ _sso_unpacked_dir ~ '/database.sqlite' if _sso_recover_snapshot else sso_recover_dump | default('', true) | holdfast.sso.full_path }}"
+_sso_recover_secret: "{{ _sso_unpacked_dir ~ '/secret.age' if _sso_recover_snapshot else sso_recover_secret | default('', true) | holdfast.sso.full_path }}"
+_sso_recover_sha256: "{{ (__sso_recovered_dump.stat | default({})).checksum | default('') }}"
 _sso_recovery_mark: /var/lib/holdfast-recovery
 _sso_recovery_note: /var/lib/holdfast-recovery.json
 _sso_recovered_place: "{{ (groups['sso_database'] | default([], true) or groups['sso_servers']) | first }}"
@@ -95,9 +115,11 @@ _sso_recovered_master: "{{ (groups['sso_master'] | default([]) or groups['sso_se
 _sso_restoring_version: "{{ hostvars[_sso_recovered_place].__sso_restoring.stdout_lines | default([]) | last | default(0) | int }}"
 _sso_recovery_refusals: >-
   {{ _sso_recover_dump | holdfast.sso.recovery_errors(
-       kind=__sso_dump_kind.stdout | default(''), sha256=(__sso_recovered_dump.stat | default({})).checksum | default(''),
+       kind=__sso_dump_kind.stdout | default(''), sha256=_sso_recover_sha256,
        secret=_sso_recover_secret, opener_fault=_sso_openers_next if _sso_openers_missing else '',
-       groups=groups, topology=sso_topology, engine=sso_database_engine, version=_sso_restoring_version | int, holds=_sso_holding) }}
+       groups=groups, topology=sso_topology, engine=sso_database_engine, version=_sso_restoring_version | int, holds=_sso_holding,
+       snapshot=_sso_recover_snapshot, rclone_config=_sso_rclone_config,
+       has_files=(sso_recover_dump | default('') or sso_recover_secret | default('')) is truthy) }}
 # The parts of an environment that each host has already.
 _sso_holding: >-
   {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__sso_holds', 'stdout_lines']) | map('default', []))) }}
@@ -106,7 +128,7 @@ _sso_holding: >-
 # PostgreSQL, ssod owns everything in it.
 _sso_opening: >-
   {{ ['systemd-run', '--wait', '--pipe', '--quiet', '--collect', '--unit=' ~ _sso_proof_unit, '--uid=' ~ _sso_engine.user]
-     + (_sso_sandbox + _sso_handed_over + _sso_engine.properties) | map('regex_replace', '^', '--property=') | list
+     + (_sso_sandbox + _sso_backup_handed_over + _sso_handed_over + _sso_engine.properties) | map('regex_replace', '^', '--property=') | list
      + ['/bin/sh', '-c'] }}
 # Only the shell inside the unit knows the directory of the credentials.
 _sso_words: >-

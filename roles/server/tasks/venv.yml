@@ -9,7 +9,8 @@
   ansible.builtin.unarchive:
     src: "{{ _sso_wheels.archive }}"
     dest: "{{ _sso_home }}/.wheels"
-  when: not ansible_check_mode
+  # The role recovery needs its temporary ssod in check mode too.
+  when: not ansible_check_mode or _sso_is_scratch | default(false)
 
 - name: Install ssod and its dependencies
   ansible.builtin.command:

@@ -53,6 +53,16 @@ def test_missing_files_are_named(check_recovery: CheckRecovery) -> None:
     assert only_error(check_recovery(opener_fault="no identity")).startswith("no identity (the passphrase in sso_backup_passphrase_file")
 
 
+def test_snapshot_needs_no_dump_but_a_way_to_reach_it(check_recovery: CheckRecovery, tmp_path: pathlib.Path) -> None:
+    def errors(snapshot: str, **changed: t.Any) -> list[str]:
+        return check_recovery(dump="none", secret="none", kind="", sha256="", snapshot=snapshot, **changed)
+
+    assert errors(str(tmp_path / "dump")) == errors("/mnt/on-the-server") == errors("s3:bucket", rclone_config=str(tmp_path / "dump")) == []
+    assert "-e sso_snapshot_rclone_config=FILE" in only_error(errors("s3:bucket", rclone_config=str(tmp_path / "none")))
+    assert "is not a file on this control node" in only_error(errors("mistyped.snapshot"))
+    assert "either the snapshot or the two files" in only_error(errors("/mnt/on-the-server", has_files=True))
+
+
 def test_dump_of_an_unknown_or_other_database_is_refused(check_recovery: CheckRecovery) -> None:
     assert "is neither a dump of PostgreSQL" in only_error(check_recovery(kind=""))
     assert "restore the dump; docs/operations/recovery.md has the steps" in only_error(check_recovery(kind="sqlite", engine="external"))

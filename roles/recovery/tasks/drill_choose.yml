@@ -1,0 +1,38 @@
+---
+# Asks the servers which snapshots there are, and writes to _sso_choice which one to test and which host can read it.
+- name: Find the master
+  holdfast.sso.server_info:
+    caller: "{{ sso_operator }}"
+    may_be_down: true
+  become: true
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  loop: "{{ (groups['sso_master'] | default([]) + groups['sso_standbys'] | default([]) + groups['sso_cluster'] | default([])) | unique
+    or groups['sso_servers'] | default([]) }}"
+  loop_control:
+    break_when: (__sso_asked.server | default({})).mastership | default('') == 'active'
+  register: __sso_asked
+  failed_when: false  # a drill of a dump or of a file needs no server
+
+- name: List the snapshots, to find the place of this one
+  ansible.builtin.command:
+    argv: [runuser, -u, "{{ sso_operator }}", --, "{{ _sso_ssoctl }}", snapshot, list, --json]
+    chdir: /
+  delegate_to: "{{ __sso_asked.results[-1].item }}"
+  register: __sso_listed
+  check_mode: false
+  changed_when: false
+  failed_when: false  # it also fails if one place of several is dead
+  when:
+    - sso_snapshot is match('[^/:]+\\.snapshot$')
+    - (__sso_asked.results[-1].server | default({})).mastership | default('') == 'active'
+
+- name: Choose the snapshot
+  ansible.builtin.set_fact:
+    _sso_choice: "{{ sso_snapshot | holdfast.sso.snapshot_choice(__sso_asked.results | default([]), __sso_listed.stdout | default(''), _sso_abouts) }}"
+
+- name: Refuse a snapshot that cannot be found
+  ansible.builtin.assert:
+    that: sso_snapshot == '' or _sso_choice.source != ''
+    fail_msg: "{{ sso_snapshot }} cannot be tested: {{ _sso_choice.reason }}"
+    quiet: true

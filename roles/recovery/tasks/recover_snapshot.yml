@@ -1,0 +1,30 @@
+---
+# Runs on all hosts of the new environment, before anything changes. The first server opens the snapshot, also in check mode. The recovery
+# then goes on with the snapshot's dump and backup, from the control node.
+- name: Read the type of the host
+  ansible.builtin.setup:
+    gather_subset: ["!all", "!min", platform, python]
+
+- name: Open the snapshot on the first server
+  when: inventory_hostname == _sso_recovered_master
+  check_mode: false
+  block:
+    - name: Open the snapshot in a scratch place
+      ansible.builtin.import_tasks: snapshot.yml
+      vars:
+        _sso_opened_source: "{{ _sso_recover_snapshot }}"
+        _sso_opened_environment: ""
+        _sso_chooses_opener: false  # the variables choose it, as in the later steps and runs
+        _sso_kept_in: "{{ '' if ansible_check_mode else _sso_unpacked_dir }}"
+
+    - name: Refuse a snapshot that cannot be recovered
+      ansible.builtin.assert:
+        that: _sso_faults | length == 0
+        fail_msg: "{{ ['the recovery was refused, and nothing was changed'] + _sso_faults }}"
+        success_msg: "recovering from {{ _sso_source }}, which has the data of {{ _sso_fetched.taken_at | default('') }}"
+      vars:
+        _sso_faults: "{{ _sso_recover_snapshot | holdfast.sso.snapshot_faults('sso_recover_snapshot', __sso_snapshot_fetch, _sso_proof) }}"
+        _sso_source: "{{ _sso_recover_snapshot if _sso_recover_snapshot | holdfast.sso.full_path is file else _sso_fetched.source | default('') }}"
+
+- name: Read the files
+  ansible.builtin.import_tasks: read_dump.yml
