@@ -39,10 +39,13 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that `scripts/test ci` does not run.
-        scenario: [acme, cluster, database_pair, hosts, interrupted, monitoring, restore, servers, store, upgrade]
+        scenario: [acme, cluster, database_pair, hosts, interrupted, monitoring, restore, servers, snapshots, store, upgrade]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
+      - uses: mamba-org/setup-micromamba@v2  # it installs the S3 server
+        if: matrix.scenario == 'snapshots'
+        with: {init-shell: none}
       - uses: ./.github/actions/test
         with:
           name: ${{ matrix.scenario }}

@@ -72,11 +72,14 @@ def _newest_process() -> int:
 
 
 class LeakSearch:
-    """While open, collects the arguments and environments of all processes on this machine. Tests add their own `secrets` by name."""
+    """While open, collects the arguments and environments of all processes on this machine. Tests add their own `secrets` by name.
+    `homes` has, for some of these names, the one file on a host in which the secret belongs.
+    """
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
         self.secrets: dict[str, bytes] = {}
+        self.homes: dict[str, str] = {}
         self._process_texts: set[bytes] = set()
         self._commands: set[tuple[int, bytes]] = set()
         self._stopped = threading.Event()
@@ -136,7 +139,8 @@ class LeakSearch:
         canary_places = {place for host in self._environment.variables for place in (f"journal of {host}", f"{host}:{CANARY_FILE}")}
         missed = canary_places - set(_places_containing(self._canary.encode(), places))
         assert not missed, f"the search does not see what was planted: {', '.join(sorted(missed))}"
-        return sorted(f"{name} in {place}" for name, secret in all_secrets.items() for place in _places_containing(secret, places))
+        at_home = {f"{name} in {host}:{path}" for name, path in self.homes.items() for host in self._environment.variables}
+        return sorted({f"{name} in {place}" for name, secret in all_secrets.items() for place in _places_containing(secret, places)} - at_home)
 
     def _host_contents(self, host: str) -> list[tuple[str, bytes]]:
         """Journal, logs, and every file to which a daemon may write plain text. Sealed and encrypted files are included."""

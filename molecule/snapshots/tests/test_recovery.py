@@ -1,0 +1,167 @@
+"""The master loses its power during an upload, and then all hosts and the control node's folder are lost. The environment is recovered on
+empty hosts from the bucket and the passphrase.
+"""
+
+from __future__ import annotations
+
+import re
+import secrets
+import shutil
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+from support.environment import Environment
+from support.report import Report
+from support.snapshots import BUCKET, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
+from support.waiting import wait_for
+
+pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
+OLD_SITE, NEW_SITE = ["m1", "m2", "db1"], ["new", "new-db"]
+# Packets to the S3 server pass at 20 kB/s, and all others at full speed.
+SLOW_UPLOADS = """set -e
+tc qdisc add dev host0 root handle 1: htb
+tc class add dev host0 parent 1: classid 1:1 htb rate 160kbit
+tc filter add dev host0 parent 1: protocol ip u32 match ip dport 8333 0xffff flowid 1:1
+"""
+
+
+class Disaster(NamedTuple):
+    """`saved` are the values that the status has called saved in the bucket, and `snapshot` is the one that has them."""
+
+    saved: dict[str, str]
+    snapshot: str
+    environment_id: str
+    safe: Path
+
+    def options(self, source: object = BUCKET) -> list[str]:
+        files = {"sso_backup_passphrase_file": self.safe / "passphrase", "sso_snapshot_rclone_config": self.safe / "rclone.conf"}
+        variables = {"sso_recover_snapshot": source, **files}
+        return ["-vvv", *(word for name, value in variables.items() for word in ("-e", f"{name}={value}"))]
+
+
+def received_bytes(env: Environment, host: str) -> int:
+    """The most that the S3 server has received on one open connection from this host."""
+    sockets = env.ssh("storage", f"ss --tcp --info --numeric state established sport = :8333 and dst {env.address(host)}")
+    return max(map(int, re.findall(r"bytes_received:(\d+)", sockets)), default=0)
+
+
+def cut_power_during_upload(env: Environment, master: str, size: int) -> int:
+    """Change a value, and cut the power when a part of its snapshot has arrived. Returns the number of bytes that have."""
+    env.ssh(master, SLOW_UPLOADS)
+    store(env, master, "unsaved", "on its way")
+    assert places(env, master)[BUCKET]["unsaved_seconds"] is not None
+    wait_for(lambda: received_bytes(env, master) > size // 20, "the upload has begun")
+    assert places(env, master)[BUCKET]["unsaved_seconds"] is not None
+    env.power("off", master)
+    return received_bytes(env, master)
+
+
+def traces(env: Environment) -> list[str]:
+    """What a recovery has left on the new hosts, or on the control node."""
+    paths = "/etc/ssod /opt/ssod/current /var/lib/holdfast-recovery /var/cache/holdfast-proof /run/holdfast-proof /usr/bin/rclone"
+    on_hosts = [path for host in NEW_SITE for path in env.ssh(host, f"ls -d {paths}", check=False).split()]
+    return on_hosts + [str(path) for path in (env.state / "control").rglob("*")]
+
+
+@pytest.fixture(scope="module")
+def disaster(env: Environment, storage: Storage, write_inventory: Callable[..., Path], report: Report) -> Iterator[Disaster]:
+    master, control = env.master_and_standby()[0], env.state / "control"
+    environment_id = env.status(master)["environment"]["id"]
+    env.sql("db1", "INSERT INTO role_member (role, principal) VALUES ('sso_administrator', 'user:nobody')")
+    saved = {f"large-{number}": secrets.token_urlsafe(30_000) for number in range(12)} | {"first": "changed at last"}
+    for name, password in saved.items():
+        store(env, master, name, password)
+    snapshot = wait_until_saved(env, master)[BUCKET]["snapshot"]
+    size = len(storage.rclone("cat", f"{BUCKET}/{snapshot}"))
+    received = cut_power_during_upload(env, master, size)
+    report.figures |= {"snapshot_bytes": size, "bytes_uploaded_before_the_cut": received}
+    assert size // 20 < received < size
+    for host in set(OLD_SITE) - {master}:
+        env.power("off", host)
+    shutil.copy(control / "backup" / "passphrase", storage.config.parent)
+    shutil.rmtree(control)
+    # The new environment has the old name and the old bucket, so its snapshots join the old ones.
+    variables = {"sso_environment": env.name, "sso_control_dir": str(control), "sso_snapshot_interval": 1}
+    variables["sso_snapshot_places"] = [{"path": BUCKET, "keep_last": 1, "keep_daily": 0}]
+    with env.using(inventories=[write_inventory("new", variables, sso_servers=["new"], sso_database=["new-db"])]):
+        yield Disaster(saved, snapshot, environment_id, storage.config.parent)
+    # Only now may the search for leaks read the old disks, and the passphrase in its usual place.
+    shutil.copy(storage.config.with_name("passphrase"), control / "backup")
+    for host in OLD_SITE:
+        env.power("on", host)
+
+
+def test_upload_that_was_cut_leaves_no_snapshot(storage: Storage, disaster: Disaster) -> None:
+    assert storage.names(BUCKET)[-1] == disaster.snapshot
+
+
+def test_cut_off_snapshot_in_the_bucket_is_refused_before_anything_changes(env: Environment, storage: Storage, disaster: Disaster) -> None:
+    good = storage.rclone("cat", f"{BUCKET}/{disaster.snapshot}")
+    bad = f"{BUCKET}/{later_name(disaster.snapshot, len(good))}"
+    storage.rclone("rcat", bad, stdin=spoil(good, "cut off"))
+    refusal = env.run_failing_playbook("recover", *disaster.options())
+    storage.rclone("deletefile", bad)
+    assert f"the snapshot {bad} is refused: it is cut off" in refusal.text
+    assert f"to use the one before it, add -e sso_recover_snapshot={BUCKET}/{disaster.snapshot}" in refusal.text
+    assert traces(env) == []
+
+
+def test_file_that_does_not_open_is_refused_before_anything_changes(env: Environment, storage: Storage, disaster: Disaster, foreign: bytes) -> None:
+    good, bad = disaster.safe / disaster.snapshot, disaster.safe / "found.snapshot"
+    good.write_bytes(storage.rclone("cat", f"{BUCKET}/{disaster.snapshot}"))
+    bad.write_bytes(foreign)
+    refusal = env.run_failing_playbook("recover", *disaster.options(bad))
+    assert f"the snapshot {bad} is refused: it has no passphrase" in refusal.text
+    assert "belongs to environment other" in refusal.text
+    assert f"to use the one before it, add -e sso_recover_snapshot={good}" in refusal.text
+    assert traces(env) == []
+
+
+def test_check_mode_opens_the_snapshot_and_changes_nothing(env: Environment, disaster: Disaster) -> None:
+    run = env.run_playbook("recover", *disaster.options(), "--check")
+    assert f"recovering from {BUCKET}/{disaster.snapshot}" in run.text
+    assert run.changed > 0
+    assert traces(env) == []
+
+
+def test_killed_recovery_is_completed(env: Environment, disaster: Disaster, report: Report) -> None:
+    with env.start_playbook("recover", *disaster.options()) as playbook:
+        playbook.wait_for_output("Prepare it for the new servers")
+    env.wait_for_modules(NEW_SITE)
+    run = env.run_playbook("recover", *disaster.options())
+    report.seconds("recover", run.seconds)
+    assert f"environment {disaster.environment_id} is recovered" in run.text
+
+
+def test_every_saved_value_is_back(env: Environment, disaster: Disaster) -> None:
+    assert {name: env.api("new", "GET", f"{VALUES}/{name}?reveal=true")["properties"]["password"] for name in disaster.saved} == disaster.saved
+    assert env.request("new", "GET", f"{VALUES}/unsaved")[0] == 404
+
+
+def test_row_that_no_server_has_signed_grants_nothing(env: Environment, disaster: Disaster) -> None:
+    rights = env.status("new")["rights"]
+    assert (rights["checked"], rights["rejected"]) == (True, 1)
+    assert env.host("new").run("runuser -u nobody -- ssoctl secret show").rc == 3
+
+
+def test_second_run_changes_nothing_although_the_bucket_has_only_newer_snapshots(env: Environment, storage: Storage, disaster: Disaster) -> None:
+    store(env, "new", "afterwards", "of the new hosts")
+    assert [wait_until_saved(env, "new")[BUCKET]["snapshot"]] == storage.names(BUCKET) != [disaster.snapshot]
+    assert env.run_playbook("recover", *disaster.options()).changes == []
+
+
+def test_another_snapshot_does_not_replace_the_recovered_environment(env: Environment, disaster: Disaster) -> None:
+    assert "new holds an environment already" in env.run_failing_playbook("recover", *disaster.options("append:archive")).text
+
+
+def test_same_passphrase_opens_the_snapshots_of_the_new_master(env: Environment, disaster: Disaster) -> None:
+    assert f"{BUCKET}/{wait_until_saved(env, 'new')[BUCKET]['snapshot']}" in env.run_playbook("drill", *disaster.options()).text
+
+
+def test_file_is_recovered_to_one_host_with_sqlite(env: Environment, disaster: Disaster, write_inventory: Callable[..., Path]) -> None:
+    variables = {"sso_environment": "single", "sso_control_dir": f"{env.state}/single"}
+    with env.using(inventories=[write_inventory("single", variables, sso_servers=["single"])]):
+        env.run_playbook("recover", *disaster.options(disaster.safe / disaster.snapshot))
+    assert env.api("single", "GET", f"{VALUES}/first?reveal=true")["properties"]["password"] == disaster.saved["first"]
