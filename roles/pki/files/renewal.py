@@ -92,7 +92,8 @@ def _install_if_changed(settings: Settings, now: datetime.datetime) -> str:
     try:
         certificate, key = (PemFile(path, Path(path).read_bytes()) for path in (settings.certificate, settings.key))
         if (certificate.content, key.content) == (_read_if_exists(settings.installed("server.pem")), settings.installed("server.key").read_bytes()):
-            return "" if settings.is_ssod else _overdue_problem(certificate, now)  # ssod watches its own expiry
+            # ssod watches its own expiry.
+            return "; ".join(_key_owner_errors(settings, certificate)) if settings.is_ssod else _overdue_problem(certificate, now)
         errors = _find_errors(settings, certificate, key, now)
         if not errors:
             _install(settings, certificate, key)
@@ -111,16 +112,18 @@ def _find_errors(settings: Settings, certificate: PemFile, key: PemFile, now: da
     return (
         certificate_errors(certificate, key, trusted, settings.requirements, now)
         or openssl_verify_errors(certificate, trusted, settings.requirements.usages)
-        or _key_owner_errors(settings, certificate_key_hash(load_certificates(certificate.content)[0]))
+        or _key_owner_errors(settings, certificate)
     )
 
 
-def _key_owner_errors(settings: Settings, key_hash: str) -> list[str]:
+def _key_owner_errors(settings: Settings, certificate: PemFile) -> list[str]:
     """Servers know each other by their keys, and only a playbook can tell all of them a new one."""
+    key_hash, listed = certificate_key_hash(load_certificates(certificate.content)[0]), _read_if_exists(Path(settings.server_keys))
+    is_listed = key_hash.encode() in listed
     if not settings.is_ssod:
-        is_shared = key_hash.encode() in _read_if_exists(Path(settings.server_keys))
-        return [f"{settings.key} is a key of ssod, with which this service could get the master secret: give it another key"] if is_shared else []
-    if key_hash == certificate_key_hash(load_certificates(settings.installed("server.pem").read_bytes())[0]):
+        return [f"{settings.key} is a key of ssod, with which this service could get the master secret: give it another key"] if is_listed else []
+    # The installed certificate is not enough, because a playbook installs it before it writes the list.
+    if (is_listed or not listed) and key_hash == certificate_key_hash(load_certificates(settings.installed("server.pem").read_bytes())[0]):
         return []
     return [f"{settings.key} is a new key, which the other servers do not know: run renew_certificates.yml, and renew with certbot's --reuse-key from now on"]
 

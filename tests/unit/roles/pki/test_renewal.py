@@ -142,6 +142,24 @@ def test_other_service_does_not_get_a_key_of_ssod(host: Host) -> None:
     assert host.installed() == host.first
 
 
+@pytest.mark.parametrize("copied", [["server.pem"], ["server.pem", "server.key"]])
+def test_new_key_of_ssod_is_reported_until_the_playbook_has_listed_it(host: Host, copied: list[str]) -> None:
+    """The playbook copies the certificate, then the key, and then writes the list."""
+    new = issue(OTHER_KEY)
+    old_line, new_line = (f"{certificate_key_hash(x509.load_pem_x509_certificate(each))} m1\n" for each in (host.first[0], new))
+    (host.root / "server-keys").write_text(old_line)
+    assert host.run() == ""
+    host.certificate.write_bytes(new)
+    host.key.write_bytes(OTHER_KEY)
+    for name in copied:
+        (host.tls / name).write_bytes({"server.pem": new, "server.key": OTHER_KEY}[name])
+    before = host.installed()
+    assert "run renew_certificates.yml" in host.run()
+    assert (host.installed(), host.loaded()) == (before, b"")
+    (host.root / "server-keys").write_text(new_line + old_line)
+    assert (host.run(), host.installed()) == ("", (new, OTHER_KEY))
+
+
 def test_failed_reload_is_reported_and_repeated(host: Host) -> None:
     host.certificate.write_bytes(new := issue())
     assert host.run(reload=["sh", "-c", "echo it hangs >&2; exit 1"]) == "the service could not be reloaded: it hangs"
