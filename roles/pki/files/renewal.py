@@ -16,9 +16,10 @@ import grp
 import json
 import os
 import pwd
+import secrets
+import stat
 import subprocess
 import sys
-import tempfile
 import typing as t
 from pathlib import Path
 
@@ -80,12 +81,21 @@ def renew(settings: Settings, now: datetime.datetime) -> str:
         problem = _install_if_changed(settings, now)
     except StillChanging:
         return ""
-    if settings.postgresql_flag and Path(settings.postgresql_flag).exists() != bool(problem):
-        _request_reload(settings)
-        _write_or_delete(Path(settings.postgresql_flag), POSTGRESQL_FLAG if problem else b"")
-    problem = " ".join("; ".join(filter(None, [problem, _reload_if_requested(settings)])).split())
+    problems = [problem, _set_postgresql_flag(settings, bool(problem)), _reload_if_requested(settings)]
+    problem = " ".join("; ".join(filter(None, problems)).split())
     _write_or_delete(settings.installed("not-renewed"), problem.encode())
     return problem
+
+
+def _set_postgresql_flag(settings: Settings, is_on: bool) -> str:
+    """Returns what is wrong, because a fault here must not prevent the reload."""
+    if settings.postgresql_flag and Path(settings.postgresql_flag).exists() != is_on:
+        _request_reload(settings)
+        try:
+            _write_or_delete(Path(settings.postgresql_flag), POSTGRESQL_FLAG if is_on else b"")
+        except OSError as error:
+            return f"{settings.postgresql_flag} cannot be changed: {error.strerror}"
+    return ""
 
 
 def _install_if_changed(settings: Settings, now: datetime.datetime) -> str:
@@ -147,10 +157,10 @@ def _install(settings: Settings, certificate: PemFile, key: PemFile) -> None:
     """Write both files before replacing the first, so that a full disk cannot leave a key without its certificate."""
     key_file, certificate_file = settings.installed("server.key"), settings.installed("server.pem")
     owner = (pwd.getpwnam(settings.owner).pw_uid, grp.getgrnam(settings.group).gr_gid)
-    with _staged(key_file, key.content, int(settings.key_mode, 8), owner) as new_key, _staged(certificate_file, certificate.content) as new_certificate:
+    with _staged(key_file, key.content, int(settings.key_mode, 8), owner) as replace_key, _staged(certificate_file, certificate.content) as replace_certificate:
         _request_reload(settings)
-        new_key.replace(key_file)
-        new_certificate.replace(certificate_file)
+        replace_key()
+        replace_certificate()
     print(f"installed {certificate.path} in {settings.directory}")
 
 
@@ -165,7 +175,7 @@ def _reload_if_requested(settings: Settings) -> str:
         done = subprocess.run(settings.reload, capture_output=True, text=True, errors="replace", check=False)
         if done.returncode != 0:
             return f"the service could not be reloaded: {done.stderr}"
-    settings.installed("reload-needed").unlink()
+    _write_or_delete(settings.installed("reload-needed"), b"")
     return ""
 
 
@@ -174,28 +184,50 @@ def _read_if_exists(path: Path) -> bytes:
 
 
 @contextlib.contextmanager
-def _staged(destination: Path, content: bytes, mode: int = 0o644, owner: tuple[int, int] = (-1, -1)) -> t.Iterator[Path]:
-    """A new file beside `destination`. It is changed only through its descriptor, because the service may own the directory."""
-    descriptor, path = tempfile.mkstemp(prefix=f".{destination.name}.", dir=destination.parent)
-    try:
-        with open(descriptor, "wb") as stream:
-            stream.write(content)
-            stream.flush()
-            os.fchown(descriptor, *owner)
-            os.fchmod(descriptor, mode)
-            os.fsync(descriptor)
-        yield Path(path)
-    finally:
-        Path(path).unlink(missing_ok=True)
+def _opened_directory(path: Path) -> t.Iterator[int]:
+    """A descriptor for all changes in a directory. A service may own a part of the path, as postgres owns /etc/postgresql, and could
+    make root write anywhere with a link. So this follows a link only in a directory that nobody but root can change.
+    """
+    with contextlib.ExitStack() as stack:
+        descriptor, follows_link = None, True
+        for name in path.absolute().parts:
+            try:
+                descriptor = os.open(name, os.O_RDONLY | os.O_DIRECTORY | (0 if follows_link else os.O_NOFOLLOW), dir_fd=descriptor)
+            except NotADirectoryError as error:
+                raise OSError(error.errno, f"{name} must be a directory, not a link or a file", str(path)) from None
+            stack.callback(os.close, descriptor)
+            status = os.fstat(descriptor)
+            follows_link = status.st_uid == 0 and not status.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+        yield t.cast("int", descriptor)
+
+
+@contextlib.contextmanager
+def _staged(destination: Path, content: bytes, mode: int = 0o644, owner: tuple[int, int] = (-1, -1)) -> t.Iterator[t.Callable[[], None]]:
+    """Write a new file beside `destination`, and yield the function that puts it in its place."""
+    name = f".{destination.name}.{secrets.token_hex(8)}"
+    with _opened_directory(destination.parent) as directory:
+        descriptor = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600, dir_fd=directory)
+        try:
+            with open(descriptor, "wb") as stream:
+                stream.write(content)
+                stream.flush()
+                os.fchown(descriptor, *owner)
+                os.fchmod(descriptor, mode)
+                os.fsync(descriptor)
+            yield lambda: os.replace(name, destination.name, src_dir_fd=directory, dst_dir_fd=directory)
+        finally:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(name, dir_fd=directory)
 
 
 def _write_or_delete(path: Path, content: bytes) -> None:
     """Replace a file in one step. Without content, delete it."""
     if not content:
-        path.unlink(missing_ok=True)
+        with contextlib.suppress(FileNotFoundError), _opened_directory(path.parent) as directory:
+            os.unlink(path.name, dir_fd=directory)
     elif content != _read_if_exists(path):
-        with _staged(path, content) as new:
-            new.replace(path)
+        with _staged(path, content) as replace:
+            replace()
 
 
 if __name__ == "__main__":

@@ -184,3 +184,31 @@ def test_postgresql_is_told_of_an_overdue_renewal(host: Host, days: int, quiet: 
     assert (flag.read_bytes(), host.loaded()) == (renewal.POSTGRESQL_FLAG, 2 * new)
     host.certificate.write_bytes(issue())
     assert (host.run(**postgresql), flag.exists()) == ("", False)
+
+
+def link_in_shared_directory(host: Host, target: pathlib.Path) -> pathlib.Path:
+    """A link in a directory that not only root can change."""
+    (host.root / "shared").mkdir()
+    (host.root / "shared").chmod(0o770)
+    (host.root / "shared" / "link").symlink_to(target)
+    return host.root / "shared" / "link"
+
+
+@pytest.mark.parametrize("below", ["", "conf.d"])
+def test_flag_is_neither_written_nor_deleted_through_a_link(host: Host, below: str) -> None:
+    (elsewhere := host.root / "elsewhere" / below).mkdir(parents=True)
+    postgresql = {"is_ssod": False, "postgresql_flag": str(link_in_shared_directory(host, host.root / "elsewhere") / below / "flag.conf")}
+    assert "link must be a directory" in host.run(80 * DAY, **postgresql)
+    assert list(elsewhere.iterdir()) == []
+    (elsewhere / "flag.conf").write_bytes(b"foreign")
+    host.certificate.write_bytes(new := issue())
+    assert "link must be a directory" in host.run(**postgresql)
+    assert (elsewhere / "flag.conf").read_bytes() == b"foreign"
+    assert host.loaded().endswith(new)
+
+
+def test_certificate_is_not_installed_through_a_link(host: Host) -> None:
+    host.certificate.write_bytes(issue())
+    with pytest.raises(OSError, match="link must be a directory"):
+        host.run(directory=str(link_in_shared_directory(host, host.tls)))
+    assert (host.installed(), sorted(path.name for path in host.tls.iterdir())) == (host.first, ["ca.pem", "server.key", "server.pem"])
