@@ -82,7 +82,9 @@ def renew(settings: Settings, now: datetime.datetime) -> str:
     except StillChanging:
         return ""
     problems = [problem, _set_postgresql_flag(settings, bool(problem)), _reload_if_requested(settings)]
-    problem = " ".join("; ".join(filter(None, problems)).split())
+    if problems[-1]:
+        problems.append(_set_postgresql_flag(settings, True))  # PostgreSQL shows it when somebody else reloads it
+    problem = " ".join("; ".join(dict.fromkeys(filter(None, problems))).split())
     _write_or_delete(settings.installed("not-renewed"), problem.encode())
     return problem
 

@@ -166,6 +166,17 @@ def test_failed_reload_is_reported_and_repeated(host: Host) -> None:
     assert (host.run(), host.loaded()) == ("", new)
 
 
+def test_flag_of_postgresql_is_set_while_the_reload_fails(host: Host) -> None:
+    flag = host.root / "flag.conf"
+    postgresql = {"is_ssod": False, "postgresql_flag": str(flag)}
+    host.certificate.write_bytes(new := issue())
+    for _minute in range(2):
+        assert "could not be reloaded" in host.run(reload=["false"], **postgresql)
+        assert flag.read_bytes() == renewal.POSTGRESQL_FLAG
+    reload = ["sh", "-c", f"[ ! -e {flag} ] && {host.settings.reload[2]}"]
+    assert (host.run(reload=reload, **postgresql), flag.exists(), host.loaded()) == ("", False, new)
+
+
 def test_next_run_completes_an_installation_that_ended_after_the_key(host: Host) -> None:
     host.certificate.write_bytes(new := issue(OTHER_KEY))
     for path in (host.key, host.tls / "server.key"):
