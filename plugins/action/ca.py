@@ -75,7 +75,8 @@ class ActionModule(ControlNodeAction):
                 files.write_secret(key, ca.generate_private_key_pem(), like)
             new_certificate = ca.create_ca_certificate(files.read(key), options["environment"], options["days"], _utc_now())
             if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
-                files.write_public(crl, ca.update_crl(ca.load_ca(new_certificate, files.read(key)), None, [], _utc_now()) or b"")
+                authority = ca.load_ca(new_certificate, files.read(key))
+                files.write_public(crl, ca.update_crl(authority, None, _inherited_revocations(files, stem), _utc_now()) or b"")
             files.write_public(certificate, new_certificate)
         return {"changed": True, "certificate": certificate, "key": key}
 
@@ -121,7 +122,7 @@ class ActionModule(ControlNodeAction):
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
         authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, revoked, _utc_now())
+        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, _inherited_revocations(files, stem) + revoked, _utc_now())
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
@@ -142,6 +143,12 @@ def _record_issued(files: ControlNodeFiles, stem: str, certificate: t.Any) -> No
 def _issued_serials(stem: str, key: str) -> set[int]:
     found = (re.fullmatch(rf"{re.escape(key)}-([0-9a-f]+)\.pem", path.name) for path in _issued_directory(stem).glob("*.pem"))
     return {int(match[1], 16) for match in found if match}
+
+
+def _inherited_revocations(files: ControlNodeFiles, stem: str) -> list[ca.Revocation]:
+    """The next CA lists what the present one has revoked, so that it issues no certificate for these keys either."""
+    path = str(pathlib.Path(stem).with_name("ca.crl"))
+    return [ca.Revocation(serial, _utc_now()) for serial in sorted(ca.revoked_serials(files.read(path)))] if os.path.exists(path) else []
 
 
 def _refuse_revoked_key(files: ControlNodeFiles, stem: str, new: t.Any, current: t.Any, key_file: str) -> None:

@@ -34,6 +34,12 @@ class DirectoryFiles:
         pathlib.Path(path).parent.mkdir(exist_ok=True)
         pathlib.Path(path).write_bytes(content)
 
+    def write_secret(self, path: str, content: bytes, _like: str) -> None:
+        self.write_public(path, content)
+
+    def require_encryptable(self, _path: str, _like: str) -> None:
+        """These files are not encrypted."""
+
 
 def signing_request(private: bytes | None = None) -> str:
     """A signing request, with a new key by default."""
@@ -129,3 +135,31 @@ def test_revocation_covers_every_certificate_of_the_key(tmp_path: pathlib.Path) 
     with pytest.raises(ca.CaError, match="was revoked"):
         issue(tmp_path, host_files, request=request, days=None)
     assert issue(tmp_path, host_files)["changed"]
+
+
+@pytest.mark.parametrize("has_expired", [False, True])
+def test_next_ca_issues_nothing_for_a_revoked_key(tmp_path: pathlib.Path, has_expired: bool) -> None:
+    """An expired CA is replaced in place. Otherwise, the steps are those of rollover_make.yml and rollover_end.yml."""
+    key, request = ca.generate_private_key_pem(), signing_request()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(key)
+    action = ActionModule.__new__(ActionModule)
+    action._task = types.SimpleNamespace(check_mode=False)
+
+    def run(act: str, name: str, **changes: t.Any) -> bool:
+        options = {"act": act, "pki_dir": str(tmp_path), "name": name, "environment": "e", "days": 100, "replace_expired": True, "revoked": []}
+        return action.execute(options | changes, DirectoryFiles())["changed"]  # type: ignore[arg-type]
+
+    removed = x509.load_pem_x509_certificate(issue(tmp_path, "", request=request)["certificate"].encode())
+    assert run("revoke", "ca", revoked=[{"serial": f"{removed.serial_number:x}", "revoked_at": "2026-11-29T13:00:00Z"}])
+    if has_expired:
+        (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW - datetime.timedelta(days=200)))
+        assert run("make", "ca")
+    else:
+        assert [run("make", "ca-new"), run("revoke", "ca-new"), run("revoke", "ca-new")] == [True, True, False]
+        for suffix in ("key", "pem", "crl"):
+            (tmp_path / f"ca-new.{suffix}").replace(tmp_path / f"ca.{suffix}")
+    assert (tmp_path / "ca.key").read_bytes() != key
+    with pytest.raises(ca.CaError, match="was revoked"):
+        issue(tmp_path, "", request=request)
+    assert issue(tmp_path, "")["changed"]
