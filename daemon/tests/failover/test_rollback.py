@@ -399,6 +399,23 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
     run(scenario)
 
 
+def test_lost_revocation_of_an_expired_certificate_is_no_alarm_and_is_repaired(run: Run) -> None:
+    """An earlier version deletes its row."""
+
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        await m1.revocations.revoke(ADMIN, Certificate(JOB.name, JOB.key, JOB.serial, START_TIME - timedelta(days=1)))
+        await timeline.settle()
+        timeline.sql("DELETE FROM certificate WHERE name = 'job'")
+        await timeline.settle()
+        assert [rollback_message(host) for host in (m1, s1)] == ["", ""]
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, ["the revocation of job"], [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (False, [], [], [])
+
+    run(scenario)
+
+
 @pytest.mark.parametrize("forger", ["a stranger", "a removed server"])
 def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
     async def scenario(world: World) -> None:

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_record, merge_ledgers
-from ssod.core.ha.rollback import Rollback, find_rollback_losses, ledger_from_keyring, required_key_ids
+from ssod.core.ha.rollback import Rollback, find_lost_revocations, find_rollback_losses, ledger_from_keyring, required_key_ids
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment, StoredLedger
 from ssod.errors import MSGSPEC_DECODE_ERRORS
@@ -124,6 +124,7 @@ class LedgerStore:
             and node.state.server not in node.view.listed
             and node.certificate.removal_message is None,
             has_unchecked_records=not stored.tags.keys() <= set(node.ledger.records),
+            lost_revocations=find_lost_revocations(seen.active_revocations, stored.ledger),
         )
 
     async def note_rollback_and_save(self, rollback: Rollback) -> bool:

@@ -12,6 +12,7 @@ from ssod.core.ha.ledger import (
     LEDGER_KIND_REMOVE_SERVER,
     Ledger,
     LedgerBackup,
+    LedgerRevocation,
     LedgerSecret,
 )
 from ssod.errors import DatabaseRolledBack, NoKeyring, Unavailable
@@ -48,6 +49,7 @@ class Rollback(NamedTuple):
     `undoes_rotation`: the database names a retired secret as the current one. `retired` are the secrets that must not encrypt, and
     `needed` those that every keyring must have. `has_lost_this_server`: it was enrolled later, so no other server listens to it.
     `has_unchecked_records`: the database has records that this server cannot authenticate.
+    `lost_revocations` include those of expired certificates, which are not among the `losses`, and which a repair writes back too.
     """
 
     losses: tuple[RollbackLoss, ...] = ()
@@ -56,6 +58,7 @@ class Rollback(NamedTuple):
     needed: frozenset[bytes] = frozenset()
     has_lost_this_server: bool = False
     has_unchecked_records: bool = False
+    lost_revocations: tuple[RollbackLoss, ...] = ()
 
     @property
     def loss_descriptions(self) -> list[str]:
@@ -64,7 +67,8 @@ class Rollback(NamedTuple):
     def repairable_losses(self, keyring: Keyring | None) -> list[str]:
         """What a master with this keyring can write back."""
         held = keyring.keys if keyring is not None else {}
-        return [each.text for each in self.losses if each.required_key_id is None or each.required_key_id in held]
+        losses = dict.fromkeys((*self.losses, *self.lost_revocations))
+        return [each.text for each in losses if each.required_key_id is None or each.required_key_id in held]
 
     def missing_key_ids(self, keyring: Keyring | None) -> list[str]:
         """The key ids of the secrets that this keyring lacks."""
@@ -134,11 +138,15 @@ def _iter_rollback_losses(local: Ledger, stored: Ledger, now: datetime, *, undoe
     yield from (RollbackLoss(f"the rotation to secret {key_id}", bytes.fromhex(key_id)) for key_id in undone)
     if undoes_rotation and not undone:  # two histories have each retired the other's secret, so only a rotation helps
         yield RollbackLoss("the retirement of its current secret", b"")
-    still_revoked = {each.key for each in stored.revocations}
     revoked = [each for each in local.active_revocations if each.expires_at > now + MAX_DATABASE_CLOCK_LEAD]
-    yield from (RollbackLoss(f"the revocation of {each.name}") for each in revoked if each.key not in still_revoked)
+    yield from find_lost_revocations(revoked, stored)
     for each in sorted(set(local.records) - set(stored.records)):
         yield RollbackLoss(_LEDGER_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
+
+
+def find_lost_revocations(revocations: Collection[LedgerRevocation], stored: Ledger) -> tuple[RollbackLoss, ...]:
+    still_revoked = {each.key for each in stored.revocations}
+    return tuple(RollbackLoss(f"the revocation of {each.name}") for each in revocations if each.key not in still_revoked)
 
 
 def ledger_from_keyring(keyring: Keyring, backup: LedgerBackup | None, current: bytes | None, known: Collection[bytes]) -> Ledger:
