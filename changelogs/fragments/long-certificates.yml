@@ -9,5 +9,6 @@ breaking_changes:
 security_fixes:
   - ssod - a revocation no longer ends when the revoked certificate expires, because a later certificate may have the same key.
     ``ssoctl servers revoke`` also takes an expired certificate.
+    ``ssoctl database repair`` writes back the revocations of expired certificates that earlier versions have deleted from the database.
   - remove_server.yml - PostgreSQL refuses every certificate that was issued for the server's key, also one that ``ssod`` has never used. The
     CA keeps copies in ``issued`` in ``sso_pki_dir``, and issues no certificate for the key of a removed server.
