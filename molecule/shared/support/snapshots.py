@@ -7,6 +7,7 @@ import hashlib
 import json
 import os
 import subprocess
+from datetime import datetime, timedelta
 from typing import Any
 
 from .environment import Environment
@@ -57,8 +58,9 @@ def spoil(snapshot: bytes, fault: str) -> bytes:
 
 
 def later_name(name: str, size: int) -> str:
-    """The name of a snapshot of the same environment that is newer than all real ones."""
-    return f"{name.rsplit('-', 2)[0]}-20991231T000000Z-{size}.snapshot"
+    """The name of a snapshot of the same environment that was made one second later."""
+    series, taken_at, _size = name.rsplit("-", 2)
+    return f"{series}-{datetime.fromisoformat(taken_at) + timedelta(seconds=1):%Y%m%dT%H%M%SZ}-{size}.snapshot"
 
 
 class Storage:
