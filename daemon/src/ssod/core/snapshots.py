@@ -85,10 +85,11 @@ def select_expired(snapshots: Mapping[SnapshotName, bool], verified: SnapshotNam
 
 
 class LastRun(NamedTuple):
-    """When the last snapshot began (monotonic seconds), and for how many seconds it and its copies have kept this host busy."""
+    """When the last snapshot began (monotonic seconds), and how many seconds it and the slowest of its parallel copies took."""
 
     started: float
-    busy: float
+    making: float
+    copying: float = 0.0
 
 
 def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval: float, *, is_urgent: bool) -> float:
@@ -100,7 +101,9 @@ def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval:
     if changed_at is None:
         return last.started + MAX_SNAPSHOT_AGE
     return max(
-        changed_at + SETTLE_SECONDS, last.started + last.busy / MAX_BUSY_SHARE, 0.0 if is_urgent else last.started + interval
+        changed_at + SETTLE_SECONDS,
+        last.started + (last.making + last.copying) / MAX_BUSY_SHARE,
+        0.0 if is_urgent else last.started + interval,
     )
 
 

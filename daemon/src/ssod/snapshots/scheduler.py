@@ -119,7 +119,7 @@ class SnapshotScheduler(ServiceBase):
 
     def _on_saved(self, snapshot: Made, busy: float) -> int | None:
         if self._last_run is not None:
-            self._last_run = self._last_run._replace(busy=self._last_run.busy + busy)
+            self._last_run = self._last_run._replace(copying=max(self._last_run.copying, busy))
         if snapshot is self._newest:
             return None if self._changed_at is None else self._monitor.to_database_time(self._changed_at)
         return snapshot.taken_at if self._last_change > snapshot.began else None
