@@ -21,7 +21,7 @@
       ansible.builtin.include_tasks: secret.yml
 
     - name: Check the key for snapshots
-      ansible.builtin.import_tasks: snapshot_key.yml
+      ansible.builtin.include_tasks: snapshot_key.yml
       when: _sso_backup_is_kept
 
     - name: Back up the master secret, and make the key for snapshots
