@@ -1,0 +1,26 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Fails if there is a reason to, and prints each reason once."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+
+# `reasons` is not a list here, because Ansible would split one reason at its commas.
+SPEC = {"reasons": {"type": "raw", "required": True}, "heading": {"type": "str", "default": "refused"}}
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        super().run(tmp, task_vars)
+        _unused, options = self.validate_argument_spec(argument_spec=SPEC)
+        given = [options["reasons"]] if isinstance(options["reasons"], str) else options["reasons"]
+        reasons = [str(each).strip() for each in given if each]
+        return refusal(reasons, options["heading"]) if reasons else {"changed": False}
