@@ -110,8 +110,10 @@ def test_master_steps_down_when_it_loses_its_mandate(members: tuple[Server, Serv
 
 def test_killed_master_resumes_only_with_its_mandate(members: tuple[Server, Server, Server]) -> None:
     """The mandate stays valid when the process restarts. Without it, the database's entry is not enough."""
-    m1, _, s1 = members
+    m1, m2, s1 = members
     m1.stop(signal.SIGKILL)
+    wait_for(lambda: m2.status()["state"] == "detached", "m2 reports the loss", target=1)
+    m2.ok("POST", "/v1/encrypt", EMPTY)
     m1.start()
     wait_for(lambda: m1.status()["mastership"] == "active", "m1 has resumed", target=2)
     wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=2)

@@ -67,7 +67,7 @@ def test_fit_standby_replaces_it(
     wait_for(lambda: HANDOVER_MESSAGE in m1.log.read_text(), "m1 notices it")
     m2.ok("POST", "/v1/master/resume", {})
     assert reason in takeover_reason(m2)
-    wait_for(lambda: all(each.status()["can_encrypt"] for each in servers.servers[1:]), "the others encrypt")
+    wait_for(lambda: all(each.status()["state"] == "attached" for each in servers.servers[1:]), "the others are attached")
     assert m1.status()["mastership"] == "passive"
 
 
@@ -114,7 +114,7 @@ def test_standby_that_is_cut_off_does_not_replace_the_master(fleet: Callable[...
     m2.ok("POST", "/v1/master/pause", {"reason": "the fault is being caused"})
     for server in (m2, m1):
         move(server)
-    wait_for(lambda: m1.status()["can_encrypt"] and not m2.status()["can_encrypt"], "neither reaches the other")
+    wait_for(lambda: (m1.status()["state"], m2.status()["state"]) == ("attached", "detached"), "neither reaches the other")
     m2.ok("POST", "/v1/master/resume", {})
     time.sleep(TAKEOVER_DUE_SECONDS)  # the time in which a wrong takeover would happen
     assert (m1.status()["mastership"], m1.status()["epoch"]) == ("active", 1)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import threading
 import time
@@ -46,7 +47,7 @@ def ready(environment: Fleet) -> Iterator[Fleet]:
     wait_for(lambda: m1.call("POST", "/v1/master/resume", {})[0] == 200, "takeovers are resumed")
     wait_for(lambda: m1.call("POST", "/v1/master/activate", {})[0] == 200, "m1 is the master")
     for server in environment.servers:
-        wait_for(lambda server=server: server.status()["can_encrypt"], f"{server.name} can encrypt")
+        wait_for(lambda server=server: follows(server, "m1"), f"{server.name} follows m1")
     wait_for(lambda: would_take_over(m1) == ["m2", "m3"], "both standbys have said that they are fit")
     yield environment
 
@@ -68,21 +69,25 @@ def last_takeover(server: Server) -> Any:
     return last if last is not None and last["acted_at"] is not None else None
 
 
+def follows(server: Server, master: str) -> bool:
+    status = server.status()
+    return (status["state"], status["master"], status["can_encrypt"]) == ("attached", master, True)
+
+
 def is_master(server: Server) -> bool:
     return bool(server.status()["mastership"] == "active")
 
 
 @contextmanager
-def encrypting(server: Server) -> Iterator[list[Any]]:
+def encrypting(*servers: Server) -> Iterator[list[Any]]:
     """Encrypt continuously. The list contains all refused requests."""
     refused: list[Any] = []
     over = threading.Event()
 
     def probe() -> None:
         while not over.wait(0.05):
-            status, document = server.call("POST", "/v1/encrypt", EMPTY)
-            if status != 200:
-                refused.append(document)
+            answers = [server.call("POST", "/v1/encrypt", EMPTY) for server in servers]
+            refused.extend(document for status, document in answers if status != 200)
 
     thread = threading.Thread(target=probe)
     thread.start()
@@ -100,9 +105,13 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     m1, m2, m3, s1 = ready.servers
     ciphertext = s1.encrypt(b"value")
     _, epoch = master_seen_by(m1)
-    m1.stop(signal.SIGKILL)
-    wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
-    wait_for(lambda: s1.status()["can_encrypt"], "s1 can encrypt")
+    with encrypting(s1, m2, m3) as refused:
+        m1.stop(signal.SIGKILL)
+        detached = wait_for(lambda: (status := s1.status())["state"] == "detached" and status, "s1 reports the loss")
+        wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
+        wait_for(lambda: follows(s1, "m2") and follows(m3, "m2"), "the others follow m2")
+    assert refused == []
+    assert re.fullmatch(r"detached: master m1 not seen for .*, and encrypting for up to \d+ s more .*", detached["sentence"])
     assert s1.decrypt(ciphertext) == b"value"
     assert master_seen_by(m3) == ("m2", epoch + 1)
     last = wait_for(lambda: last_takeover(m3), "m2 has written down that it acts")
@@ -113,7 +122,7 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     wait_for(lambda: '"act":"took over from master"' in m2.audit.read_text(), "the audit log has the takeover")
     wait_for(lambda: "m2 took over from m1" in m2.log.read_text(), "the journal has the takeover")
     m1.start()
-    wait_for(lambda: m1.status()["can_encrypt"], "m1 follows m2")
+    wait_for(lambda: follows(m1, "m2"), "m1 follows m2")
     assert (m1.status()["mastership"], m1.status()["master"]) == ("passive", "m2")
 
 
@@ -158,12 +167,14 @@ def nobody_takes_over(ready: Fleet, said: str) -> Iterator[None]:
 
 def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
     """The takeover begins as soon as the pause ends."""
-    m1, m2, m3, _ = ready.servers
+    m1, m2, m3, s1 = ready.servers
     m3.ok("POST", "/v1/master/pause", {"reason": "new switches", "seconds": 3600})
     with nobody_takes_over(ready, "m1: takeovers are paused until"):
         m1.stop(signal.SIGKILL)
     (why,) = m2.ok("GET", "/v1/status")["takeovers"]["prevented"]
     assert "new switches" in why
+    refusal = wait_for(lambda: (answer := s1.call("POST", "/v1/encrypt", EMPTY))[0] == 503 and answer[1], "s1 refuses")
+    assert refusal["next"].startswith("takeovers are paused")
     (ended,) = m2.ok("POST", "/v1/master/resume", {})["ended"]
     assert ended["reason"] == "new switches"
     wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
@@ -187,6 +198,7 @@ def test_loss_of_the_database_causes_no_takeover(ready: Fleet, postgres: Postgre
             lambda: m1.status()["mastership"] == "unconfirmed", "m1 cannot confirm its mastership", target=TAKEOVER_AFTER + SLACK
         )
         time.sleep(TAKEOVER_AFTER)  # if a standby counted this time, it would take over as soon as the database is back
+        assert [server.call("POST", "/v1/encrypt", EMPTY)[0] for server in (m1, m2, s1)] == [503] * 3
     finally:
         postgres.start()
     wait_for(lambda: is_master(m1), "m1 is confirmed again")

@@ -59,11 +59,13 @@ def test_status_is_true_during_and_after_a_takeover(fleet: FleetFactory) -> None
     assert "operator" not in ssoctl(s1, "status") + ssoctl(s1, "master", "show")
     m2.send(signal.SIGSTOP)  # so that the takeover waits for the test
     m1.stop(signal.SIGKILL)
-    wait_for(lambda: not s1.status()["can_encrypt"], "s1 has lost the master")
-    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_WAIT_FOR_TAKEOVER
+    wait_for(lambda: s1.status()["state"] == "detached", "s1 has lost the master")
+    assert (s1.status()["can_encrypt"], s1.status()["next"]) == (True, hints.HINT_WAIT_FOR_TAKEOVER)
+    assert re.search(r"encrypting for up to \d+ s more", " ".join(ssoctl(s1, "status").split()))
+    assert health(s1).startswith("SSO WARNING - detached: master m1 not seen")
     assert attached_column(s1, "m1") == "LOST"
     m2.send(signal.SIGCONT)
-    wait_for(lambda: s1.status()["can_encrypt"], "m2 has taken over")
+    wait_for(lambda: s1.status()["state"] == "attached", "m2 has taken over")
     assert attached_column(m2, "m1") == attached_column(s1, "m1") == "BEHIND"
     assert [each["attached"] for each in s1.ok("GET", "/v1/servers")["servers"] if each["name"] == "m1"] == [False]
     assert re.match("SSO WARNING - not heard of: m1.*; no standby could be promoted", health(m2))

@@ -70,7 +70,11 @@ class EncryptionService(ServiceBase):
         except MasterLost:
             if self._node.clock.monotonic() - self._probed_at < MIN_MASTER_PROBE_GAP_SECONDS:
                 raise
-        # Wait until the master answers, or until another change attaches this server.
+        await self.probe_master()
+        return self._node.keyring_for_encryption()
+
+    async def probe_master(self) -> None:
+        """Wait a short time until the master answers, or until another change attaches this server."""
         probe = asyncio.create_task(self._fetcher.refresh(join=True))
         attached = asyncio.create_task(self._node.wait_for_change(MASTER_PROBE_TIMEOUT_SECONDS))
         try:
@@ -81,7 +85,6 @@ class EncryptionService(ServiceBase):
             probe.cancel()
             attached.cancel()
         self._probed_at = self._node.clock.monotonic()
-        return self._node.keyring_for_encryption()
 
     async def write_with_current_keyring(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
         """Call `write` with the keyring that may encrypt now. If a rotation changes the current secret before the value is stored,

@@ -10,6 +10,7 @@ from functools import partial
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.core.ha.grace import is_takeover_ruled_out
 from ssod.core.ha.staleness import SERVER_REPORT_INTERVAL_SECONDS
 from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import (
@@ -82,8 +83,14 @@ class AutoTakeover(ServiceBase):
         """Check the master once, and take over if it is lost. If automatic takeovers are off, a standby only reports whether it
         could be the master.
         """
-        if not self._node.settings.may_become_master:
-            return
+        node = self._node
+        if node.settings.may_become_master:
+            await self._check_as_standby()
+        if node.settings.promotion.is_automatic and not node.is_attached and node.state.database_error is None:
+            with suppress(DatabaseUnavailable):  # the next read of the environment reports it
+                await self._check_whether_takeover_comes()
+
+    async def _check_as_standby(self) -> None:
         if self._node.state.database_error is not None:
             self._last_report = ()  # a restored copy of the database may lack this server's report, so report again
         try:
@@ -99,6 +106,13 @@ class AutoTakeover(ServiceBase):
                 await self._take_over_if_due(state)
         except DatabaseUnavailable:
             self._silence.reset()  # no master can confirm its mastership now, so do not count this time
+
+    async def _check_whether_takeover_comes(self) -> None:
+        """A detached server stops encrypting as soon as it knows that no standby takes over (core/ha/grace.py)."""
+        node, started = self._node, self._node.clock.monotonic()
+        state = await self._read_state()
+        reports = [each for each in await self._executor(self._repository.read_reports) if each.server in node.view.enrolled]
+        node.takeover.set_ruled_out_at(started if is_takeover_ruled_out(state, reports) else None)
 
     async def refresh_state(self) -> None:
         """Read the latest takeovers and pauses, before the status of this server is shown."""

@@ -10,6 +10,7 @@ from ssod.common.ports import AuditLogStatus
 from ssod.core.audit import AuditProblem
 from ssod.core.ha import health_messages as messages
 from ssod.core.ha import hints
+from ssod.core.ha.grace import GraceFacts, grace_seconds_left
 from ssod.core.ha.state import Instant, Mastership, ServerHaState, is_awaiting_next_master
 from ssod.errors import Unavailable
 
@@ -82,11 +83,40 @@ class Health:
     def _state_for_messages(self) -> ServerHaState:
         return replace(self._node.state, since=self.attachment_since)
 
+    @property
+    def _has_standby(self) -> bool:
+        node = self._node
+        return any(each.may_become_master and name != node.state.master for name, each in node.view.enrolled.items())
+
+    def _grace_seconds_left(self) -> float | None:
+        """For how many more seconds this server may encrypt without a master. None if its configuration sets no limit."""
+        node, keyring, known, now = self._node, self._node.keyring, self._node.view.last_known, self._node.clock.now()
+        if node.settings.encrypt_while_detached:
+            return None
+        is_enrolled = node.state.server in node.view.enrolled and self.server_removed_message is None
+        facts = GraceFacts(
+            promotion=node.settings.promotion,
+            is_cluster=node.settings.mandate.managed_by == "cluster",
+            has_current_secret=keyring is not None and known is not None and known.current_key_id == keyring.current.id,
+            is_member=is_enrolled and not node.certificate.has_expired(now.utc),
+            has_standby=self._has_standby,
+            ruled_out_at=node.takeover.ruled_out_at,
+        )
+        return grace_seconds_left(node.state, facts, now.monotonic)
+
+    @property
+    def is_waiting_for_takeover(self) -> bool:
+        """Whether this server encrypts only because a takeover is due."""
+        node = self._node
+        has_master = node.is_attached or is_awaiting_next_master(node.state, node.clock.monotonic())
+        return not has_master and bool(self._grace_seconds_left())
+
     def encrypt_refusal(self) -> Unavailable | None:
         node, keyring = self._node, self._node.keyring
         if keyring is None:
             return self.no_keyring_error()
-        while_detached = node.settings.encrypt_while_detached and node.keyring_holder.expiry is None
+        grace = self._grace_seconds_left()
+        while_detached = (grace is None or grace > 0) and node.keyring_holder.expiry is None
         return node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
             self._state_for_messages,
             keyring,
@@ -108,6 +138,8 @@ class Health:
         current = environment.current_key_id if environment is not None else None
         holder = environment.holder if environment is not None else None
         renewal = hints.HINT_RENEW_CERTIFICATE if node.certificate.expiring_ca is None else hints.HINT_RENEW_CA
+        # A plain server reads the pauses regularly only while it is detached, so older ones may have ended long ago.
+        are_pauses_fresh = settings.may_become_master or (node.takeover.ruled_out_at or float("-inf")) >= since
         return hints.DetachedHintFacts(
             is_removed=self.server_removed_message is not None,
             is_enrolled=environment is None or node.state.server in view.enrolled,
@@ -115,10 +147,9 @@ class Health:
             lacks_secret=current is not None and current.hex() not in node.held_key_ids,
             is_master_running=holder is not None and holder.is_live and view.read_started_at - holder.age > since,
             is_cluster=settings.mandate.managed_by == "cluster",
-            has_standby=any(each.may_become_master and name != node.state.master for name, each in view.enrolled.items()),
+            has_standby=self._has_standby,
             promotion=settings.promotion,
-            # Other servers do not read the pauses regularly, so theirs may have ended long ago.
-            is_paused=settings.may_become_master and takeovers is not None and bool(takeovers.pauses),
+            is_paused=are_pauses_fresh and takeovers is not None and bool(takeovers.pauses),
             lost_seconds=now.monotonic - since,
         )
 
@@ -152,7 +183,12 @@ class Health:
     def summary(self) -> str:
         node, keyring, now = self._node, self._node.keyring, self._node.clock.now()
         main = messages.health_summary(
-            self._state_for_messages, keyring, now, self.encrypt_refusal(), node.keyring_holder.cached_until
+            self._state_for_messages,
+            keyring,
+            now,
+            self.encrypt_refusal(),
+            node.keyring_holder.cached_until,
+            self._grace_seconds_left(),
         )
         if keyring is not None and self._lacks_access_policy:
             main = messages.no_access_policy_summary(node.attachment, node.state)

@@ -80,6 +80,10 @@ class MasterLeaseStatus:
 class TakeoverStatus:
     state: TakeoverState | None = None  # as last read from the database
     problems: tuple[str, ...] = ("it has not been checked yet",)  # why this server could not be the master
+    ruled_out_at: float | None = None  # when the last read began, if it showed that no standby takes over (monotonic seconds)
+
+    def set_ruled_out_at(self, at: float | None) -> None:
+        self.ruled_out_at = at
 
     def set_state(self, state: TakeoverState | None) -> None:
         self.state = state

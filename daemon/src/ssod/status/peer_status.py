@@ -23,14 +23,16 @@ class PeerStatusCollector(ServiceBase):
         self._peers = context.ha.peers
 
     async def local_status(self, call: Call, *, selftest: bool) -> PeerLook:
-        proved, problem = None, ""
+        node, proved, problem = self._node, None, ""
         if selftest:
             try:
                 await self._encryption.selftest(call)
-                proved = True
+                # The test proves a promotion. A server that does not reach the new master will soon stop encrypting.
+                if node.health.is_waiting_for_takeover:
+                    await self._encryption.probe_master()
+                proved, problem = (False, node.health.summary()) if node.health.is_waiting_for_takeover else (True, "")
             except SsodError as error:
                 proved, problem = False, error.detail
-        node = self._node
         mastership = node.recheck_mastership()
         return PeerLook(
             node.attachment,

@@ -55,6 +55,7 @@ class Row:
     refusal: type[Unavailable] | None
     sentence: str
     while_detached: bool = False
+    grace: float | None = None
 
 
 ROWS = [
@@ -82,7 +83,19 @@ ROWS = [
         MASTER_LEFT,
         GOOD,
         None,
-        "detached: m1 answered 409; decrypting and encrypting, while waiting for the next master",
+        "detached: m1 answered 409; decrypting, and encrypting for up to 6 s more while waiting for a master",
+        True,
+        6,
+    ),
+    Row(
+        "a takeover is due",
+        DETACHED,
+        GOOD,
+        None,
+        "detached: master m1 not seen for 74 s, since 2026-01-02T03:05:45Z (no answer from m1); "
+        "decrypting, and encrypting for up to 1 s more while waiting for a master",
+        True,
+        0.2,
     ),
     Row(
         "the master has left a secret that was never backed up",
@@ -165,7 +178,7 @@ def test_situation_gives_the_expected_error_and_health_message(row: Row) -> None
     """Encryption is refused with this error, or allowed. The health endpoint returns this message."""
     refusal = encrypt_refusal(row.state, row.keyring, NOW, DetachedHintFacts(), while_detached=row.while_detached)
     assert type(refusal) is (row.refusal or type(None))
-    assert health_summary(row.state, row.keyring, NOW, refusal) == row.sentence
+    assert health_summary(row.state, row.keyring, NOW, refusal, grace=row.grace) == row.sentence
     if refusal is not None:
         assert refusal.status == 503
         assert refusal.next_step

@@ -43,8 +43,11 @@ class MasterAnswered:
 
 @dataclass(frozen=True, slots=True)
 class MasterLost:
+    """`is_revoked`: the master has answered that this server's certificate is revoked."""
+
     reason: str
     at: Instant
+    is_revoked: bool = False
 
 
 @dataclass(frozen=True, slots=True)

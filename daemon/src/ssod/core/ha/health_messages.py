@@ -1,5 +1,6 @@
 """Decides whether this server may encrypt now, and describes its state in one sentence."""
 
+import math
 from datetime import datetime, timedelta
 
 from ssod.core.audit import AuditProblem
@@ -72,14 +73,14 @@ def encrypt_refusal(
     while_detached: bool,
     decrypts: bool = True,
 ) -> Unavailable | None:
-    """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
-    `decrypts`: nothing prevents decryption with the keyring.
+    """Why this server must not encrypt now, or None. `while_detached`: the configuration or the grace period allows encryption
+    without the master. `decrypts`: nothing prevents decryption with the keyring.
     """
     if keyring is None:
         return no_keyring_error(state, now, facts)
     if not keyring.backed_up:
         return not_backed_up_error(keyring)
-    if is_attached_to_master(state, now.monotonic) or while_detached or is_awaiting_next_master(state, now.monotonic):
+    if is_attached_to_master(state, now.monotonic) or while_detached:
         return None
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
@@ -162,17 +163,23 @@ def no_access_policy_summary(attachment: Attachment, state: ServerHaState) -> st
     return f"{attachment}: {state.database_error}; {unknown}, so it cannot encrypt or decrypt"
 
 
-def _detached_encrypting_summary(state: ServerHaState, now: Instant) -> str:
-    if is_awaiting_next_master(state, now.monotonic):
-        return f"detached: {state.reason}; decrypting and encrypting, while waiting for the next master"
-    return f"detached: {describe_lost_master(state, now)}; decrypting and, as configured, encrypting from cache"
+def _detached_encrypting_summary(state: ServerHaState, now: Instant, grace: float | None) -> str:
+    cause = state.reason if is_awaiting_next_master(state, now.monotonic) else describe_lost_master(state, now)
+    if grace is None:
+        return f"detached: {cause}; decrypting and, as configured, encrypting from cache"
+    return f"detached: {cause}; decrypting, and encrypting for up to {math.ceil(grace)} s more while waiting for a master"
 
 
 def health_summary(
-    state: ServerHaState, keyring: Keyring | None, now: Instant, refusal: Unavailable | None, until: datetime | None = None
+    state: ServerHaState,
+    keyring: Keyring | None,
+    now: Instant,
+    refusal: Unavailable | None,
+    until: datetime | None = None,
+    grace: float | None = None,
 ) -> str:
     """One sentence about the health of this server. `refusal` is why it does not encrypt. `until` is when a keyring from the sealed
-    cache expires.
+    cache expires. `grace` is for how many more seconds it encrypts without a master, or None if there is no limit.
     """
     if keyring is None:
         return f"{state.attachment}: {refusal.detail if refusal else state.reason}; cannot encrypt or decrypt"
@@ -180,7 +187,7 @@ def health_summary(
     if refusal is None and is_attached_to_master(state, now.monotonic):
         return f"attached: {who}, epoch {state.epoch}, key id {keyring.current.id.hex()}"
     if refusal is None:
-        return _detached_encrypting_summary(state, now)
+        return _detached_encrypting_summary(state, now, grace)
     if isinstance(refusal, NotBackedUp) or is_attached_to_master(state, now.monotonic):
         # After a rollback, core/ha/rollback.py adds the reason.
         why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"

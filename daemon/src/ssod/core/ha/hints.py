@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from ssod.core.ha.state import Attachment, Mastership, ServerHaState
-from ssod.core.ha.takeover import PromotionPolicy
+from ssod.core.ha.takeover import TAKEOVER_OVERDUE_SECONDS, PromotionPolicy
 
 HINT_RENEW_CERTIFICATE = "run site.yml, or renew_certificates.yml"
 HINT_RENEW_CA = "run rotate_ca.yml; if you use your own CA, renew it yourself (docs/operations/certificates.md)"
@@ -39,8 +39,6 @@ PROMOTION_HINTS = frozenset({HINT_PROMOTE_STANDBY, HINT_PROMOTE_AFTER_RESTORE, H
 
 # If the master's certificate or its CA has expired, OpenSSL's error message contains this text.
 _OPENSSL_EXPIRED_TEXT = "certificate has expired"
-# A takeover is overdue this long after `takeover_after`. This leaves time for several standbys to try (seconds).
-TAKEOVER_OVERDUE_SECONDS = 20.0
 
 
 class DetachedHintFacts(NamedTuple):

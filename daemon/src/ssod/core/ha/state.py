@@ -71,6 +71,8 @@ class ServerHaState:
     database_hint: str | None = None  # what to do about the last error of the database
     # The time at which the master left in good order. It is set only if this server was that master, or was attached to it.
     master_left_at: Instant | None = None
+    # When this detached server ceased to be attached (monotonic seconds). None if it never was, or if the master has rejected it.
+    detached_at: float | None = None
     duplicate: DuplicateDaemon | None = None
     # The epoch in the database. It is set only if this server has already seen a higher epoch. Each change of the master raises the
     # epoch, so a lower one shows that somebody has restored an older copy of the database.
@@ -87,6 +89,15 @@ def is_attached_to_master(state: ServerHaState, now: float) -> bool:
         # `<`, not `<=`: the next master may begin exactly at the end of this time.
         return now - state.last_seen.monotonic < MASTER_LEASE_SECONDS
     return now - state.last_seen.monotonic <= state.refresh_interval * 1.1 + DETACH_GRACE_SECONDS
+
+
+def attachment_ended_at(state: ServerHaState, now: float) -> float | None:
+    """When this server ceased to be attached, or `now` if it still is. An attachment also ends without an event, by silence."""
+    if state.attachment is not Attachment.ATTACHED or state.last_seen is None:
+        return state.detached_at
+    is_master = state.mastership is Mastership.ACTIVE
+    max_silence = MASTER_LEASE_SECONDS if is_master else state.refresh_interval * 1.1 + DETACH_GRACE_SECONDS
+    return min(now, state.last_seen.monotonic + max_silence)
 
 
 def is_awaiting_next_master(state: ServerHaState, now: float) -> bool:

@@ -15,8 +15,10 @@ from ssod.core.ha.state import MASTER_LEASE_SECONDS
 # The standbys take over in a fixed order. Each one waits this much longer than the one before it (seconds).
 TAKEOVER_STAGGER_SECONDS = 2.0
 # If a master stops in good order, standbys wait this long for it to come back (seconds). This is so short that, if the first
-# standby fails, the second one can still take over before encryption stops (MAX_HANDOVER_SECONDS).
+# standby fails, the second one can still take over within MAX_HANDOVER_SECONDS.
 MASTER_RESTART_GRACE_SECONDS = 6.0
+# A takeover is overdue this long after `takeover_after`, and encryption stops. This leaves time for several standbys (seconds).
+TAKEOVER_OVERDUE_SECONDS = 20.0
 # After MAX_TAKEOVERS_PER_WINDOW takeovers within TAKEOVER_LIMIT_WINDOW_SECONDS seconds, ssod pauses takeovers, because another one
 # would not solve the problem.
 MAX_TAKEOVERS_PER_WINDOW = 3

@@ -36,6 +36,7 @@ from ssod.core.ha.state import (
     Instant,
     Mastership,
     ServerHaState,
+    attachment_ended_at,
     is_attached_to_master,
 )
 
@@ -52,7 +53,8 @@ def _detach_from_master(state: ServerHaState, reason: str, at: Instant) -> Serve
     # While a request is open at the master, its last answer can be a minute old. So the loss begins when the request fails.
     was_waiting = state.mastership is Mastership.PASSIVE and is_attached_to_master(state, at.monotonic)
     since = state.last_seen if state.attachment is Attachment.ATTACHED and state.last_seen and not was_waiting else at
-    return replace(state, attachment=Attachment.DETACHED, since=since, reason=reason)
+    detached_at = attachment_ended_at(state, at.monotonic)
+    return replace(state, attachment=Attachment.DETACHED, since=since, reason=reason, detached_at=detached_at)
 
 
 def _detach_for_handover(before: ServerHaState, after: ServerHaState, reason: str, at: Instant) -> ServerHaState:
@@ -60,6 +62,7 @@ def _detach_for_handover(before: ServerHaState, after: ServerHaState, reason: st
     return replace(
         _detach_from_master(after, reason, at),
         master_left_at=at if is_attached_to_master(before, at.monotonic) else before.master_left_at,
+        detached_at=attachment_ended_at(before, at.monotonic),
     )
 
 
@@ -70,7 +73,8 @@ def _step_down_as_master(before: ServerHaState, after: ServerHaState, reason: st
 
 def _attach_to_master(state: ServerHaState, reason: str, at: Instant) -> ServerHaState:
     since = state.since if state.attachment is Attachment.ATTACHED else at
-    return replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason, master_left_at=None)
+    attached = replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason)
+    return replace(attached, master_left_at=None, detached_at=None)
 
 
 def _on_database_rolled_back(state: ServerHaState, after: ServerHaState, event: DatabaseRead) -> Result:
@@ -152,6 +156,8 @@ def _on_master_gone(state: ServerHaState, event: MasterLost | MasterLeftCleanly)
         if has_left
         else _detach_from_master(state, event.reason, event.at)
     )
+    if isinstance(event, MasterLost) and event.is_revoked:
+        after = replace(after, master_left_at=None, detached_at=None)
     if state.attachment is Attachment.DETACHED:
         return after, ()
     return after, (LogMessage(f"detached: {event.reason}", is_warning=True),)

@@ -77,7 +77,7 @@ class KeyringFetcher:
         """
         node = self._node
         etag = self._master_etags.get(held.etag, held.etag) if (held := node.keyring) else None
-        failed: type[MasterLost | MasterLeftCleanly] = MasterLost
+        has_left = is_revoked = False
         try:
             async with asyncio.timeout(timeout):
                 fetched = await self._peers.fetch_keyring(master, etag, wait)
@@ -91,12 +91,13 @@ class KeyringFetcher:
             return await self.fetch(master, 0.0) if wait else node.is_attached
         except PeerFailed as error:
             problem = str(error)
-            failed = MasterLeftCleanly if isinstance(error, PeerNotMaster) else MasterLost
-            await self._keyring_store.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefusedAsRevoked))
+            has_left, is_revoked = isinstance(error, PeerNotMaster), isinstance(error, PeerRefusedAsRevoked)
+            await self._keyring_store.destroy_cache_if_removed(is_revoked=is_revoked)
         if node.state.master != master.name:
             return False  # another server became the master during the wait, so ignore this answer
         if problem is not None:
-            node.apply_event(failed(problem, node.clock.now()))
+            now = node.clock.now()
+            node.apply_event(MasterLeftCleanly(problem, now) if has_left else MasterLost(problem, now, is_revoked))
             await self._heartbeat.report()
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
