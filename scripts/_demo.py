@@ -121,6 +121,11 @@ def show_account(environment: Environment) -> None:
     run(environment, "sso1", "runuser -u alice -- ssoctl ticket issue tax-gateway | ssoctl ticket redeem tax-gateway --sender user:alice")
 
 
+def has_new_master(environment: Environment, old: str) -> bool:
+    server = environment.server("s1")
+    return bool(server["state"] == "attached" and server["master"] != old)
+
+
 def standby(environment: Environment) -> None:
     provision(environment, "-e", "sso_promotion=automatic")
     print_title("Read the port configuration on the plain SSO server")
@@ -129,11 +134,12 @@ def standby(environment: Environment) -> None:
     with Step("The master m1 loses power"):
         environment.power("off", "m1")
         wait_for(lambda: environment.server("s1")["state"] == "detached", "s1 notices")
-    print_title("Decryption still works")
+    print_title("Decryption still works. So does encryption, because a takeover is due")
     ssoctl(environment, "s1", SAMPLE)
+    ssoctl(environment, "s1", "selftest")
     with Step("The standby m2 takes over automatically"):
-        wait_for(lambda: environment.request("s1", "POST", "/v1/selftest", {})[0] == 200, "s1 encrypts again")
-    print_title("Encryption works again, and the old value still opens")
+        wait_for(lambda: has_new_master(environment, "m1"), "s1 is attached to m2")
+    print_title("The new master is active, and the old value still opens")
     ssoctl(environment, "s1", "selftest")
     ssoctl(environment, "s1", SAMPLE)
     ssoctl(environment, "s1", "status")
@@ -146,14 +152,10 @@ def cluster(environment: Environment) -> None:
     master = environment.server("s1")["master"]
     other = next(host for host in ("c1", "c2", "c3") if host != master)
     print(environment.ssh(other, "crm_mon --one-shot"))
-
-    def encrypts() -> bool:
-        return environment.request("s1", "POST", "/v1/selftest", {})[0] == 200 and environment.server("s1")["master"] != master
-
     with Step(f"{master}, which runs the master and the primary of the database, loses power. Another host takes over automatically"):
         environment.power("off", master)
-        wait_for(encrypts, "another member is the master, and s1 encrypts again")
-    print_title("Encryption works again, and the old value still opens")
+        wait_for(lambda: has_new_master(environment, master), "s1 is attached to another member")
+    print_title("The new master is active, and the old value still opens")
     ssoctl(environment, "s1", "selftest")
     ssoctl(environment, "s1", SAMPLE)
     ssoctl(environment, "s1", "status")

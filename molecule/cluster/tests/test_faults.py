@@ -14,7 +14,8 @@ FAULTS = select_faults(
     faults.ssod_frozen,
     faults.postgresql_killed,
     faults.power_cut,
-    measured=(faults.master_moved, faults.disk_full, faults.network_cut, faults.two_members_rebooted),
+    faults.network_cut,
+    measured=(faults.master_moved, faults.disk_full, faults.two_members_rebooted),
 )
 
 

@@ -107,6 +107,8 @@ class Probe:
         sent_at = time.time()
         status, answer = client.request("GET", "/v1/master")
         claim = {key: answer.get(key) for key in ("mastership", "master", "epoch")}
+        if answer.get("sentence", "").startswith("detached"):
+            claim["detached"] = answer["sentence"]
         self._write("master", sent_at, status == 200, **claim)
 
     def configure(self, client: Client, number: int) -> None:

@@ -18,6 +18,8 @@ from .report import FAULT_RUNS, IS_MEASURING, Report
 from .waiting import wait_for
 
 POSTMASTER = "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"
+# During these faults, the surviving servers refuse nothing, except writes while the database moves.
+LOSSES_OF_THE_MASTER = {"ssod_killed", "ssod_frozen", "power_cut", "network_cut", "split_brain"}
 
 
 @dataclass
@@ -60,7 +62,10 @@ def assert_survives(name: str, cluster: Cluster, probes: Probes, report: Report)
     began = max((line["answered"] for line in requests.lines[old] if line["answered"] <= incident.effective_at), default=recording.began)
     survivors = [host for host in env.servers if host not in incident.down]
     failed, lost, new = requests.failed("decrypt", survivors), count_lost_values(env, requests, survivors[-1]), env.master()
+    refused, reported = requests.refused(survivors, writes=not cluster.runs_database), requests.seconds_until_grace_is_reported(survivors, began)
     figures = {
+        "refused": len(refused),
+        "loss_reported_seconds": reported,
         "encrypts_again_seconds": round(max(requests.seconds_until_encrypting(host, began) for host in survivors), 2),
         "longest_pause_seconds": round(max(requests.longest_pause(host, began) for host in survivors), 2),
         "decrypts": requests.count("decrypt"),
@@ -77,6 +82,10 @@ def assert_survives(name: str, cluster: Cluster, probes: Probes, report: Report)
     assert [host for host in survivors if len(requests.lines[host]) < healthy_after] == [], "a probe sent less than one request a second"
     assert failed == []
     assert lost == 0
+    if name in LOSSES_OF_THE_MASTER:
+        assert refused == []
+    if name in {"ssod_killed", "ssod_frozen"}:  # a lost host may be replaced before a connection to it times out
+        assert reported is not None
     assert requests.max_concurrent_masters() <= 1
     assert requests.epochs() == sorted(set(requests.epochs()))
     # Pacemaker remembers failures, which would influence the next fault.

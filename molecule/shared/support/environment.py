@@ -227,13 +227,13 @@ class Environment(Hosts):
         return problem if status == 503 else None
 
     def health_problem(self, hosts: Iterable[str] | None = None) -> str:
-        """Why the servers are not healthy. Empty if all encrypt with the same secret of the same master, and every standby could take over."""
+        """Why the servers are not healthy. Empty if all are attached to one master, encrypt with one secret, and every standby could take over."""
         try:
             servers = {host: self.server(host) for host in hosts or self.servers}
         except HostError as error:
             return str(error)[:200]
         for host, server in servers.items():
-            if not server["can_encrypt"]:
+            if not server["can_encrypt"] or server["state"] != "attached":
                 return f"{host}: {server['sentence']}"
             if server["may_become_master"] and (server["unfit"] or server["sealed_key_id"] != server["key_id"]):
                 return f"{host} could not take over: {server['unfit'] or 'its sealed copy is out of date'}"

@@ -122,6 +122,15 @@ class Requests:
     def failed(self, operation: str, hosts: Iterable[str] | None = None) -> list[dict[str, Any]]:
         return [line | {"host": host} for host in hosts or self.lines for line in self.lines[host] if line["op"] == operation and not line["ok"]]
 
+    def refused(self, hosts: list[str], *, writes: bool = True) -> list[dict[str, Any]]:
+        """The encryptions that failed on these hosts. With `writes`, also the changes of a configuration."""
+        return self.failed("encrypt", hosts) + (self.failed("configure", hosts) if writes else [])
+
+    def seconds_until_grace_is_reported(self, hosts: Iterable[str], began: float) -> float | None:
+        """When one of these hosts first said that it is detached and still encrypts. None if none did."""
+        times = (line["answered"] for host in hosts for line in self.lines[host] if "encrypting for up to" in line.get("detached", ""))
+        return min((round(each - began, 2) for each in times if each >= began), default=None)
+
     def failed_outside(self, operation: str, restarts: Mapping[str, Iterable[tuple[float, float]]]) -> list[dict[str, Any]]:
         """The failures while the host's own ssod was not restarting. A restart ends when systemd reports the unit as ready. Shortly before
         that, ssod already answers, but has no keyring.

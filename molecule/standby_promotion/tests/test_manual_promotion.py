@@ -83,6 +83,7 @@ def test_promotion_loses_no_value_and_no_decrypt(env: Environment, outage: Outag
     report.seconds("refusal_seen_after", requests.latest_first_answer("encrypt", False, began, outage.survivors) - began, target=REFRESH_INTERVAL)
     report.seconds("promote", encrypted - started)
     report.seconds("activation_to_last_attached", encrypted - requests.first_claim(outage.new, started), target=10)
+    assert requests.seconds_until_grace_is_reported(outage.survivors, began) is None, "a detached server has encrypted"
     assert requests.failed("decrypt", outage.survivors) == []
     assert count_lost_values(env, requests, outage.survivors[-1]) == 0
 

@@ -8,12 +8,12 @@ from typing import Any, NamedTuple
 
 import pytest
 from support.environment import Environment
-from support.probes import Pause, Probes, Recording, count_lost_values
+from support.probes import Pause, Probes, Recording, Requests, count_lost_values
 from support.report import FAULT_RUNS, IS_MEASURING, Report
 from support.waiting import wait_for
 
 MAY_BECOME_MASTER = ["m1", "m2", "s2"]  # in the order in which they take over
-MAX_RECOVERY_SECONDS = 15  # after the loss of the master, no server may refuse to encrypt later than this
+MAX_PAUSE_SECONDS = 1  # the target for the longest time between two encryptions on a surviving server
 DATABASE_OUTAGE_SECONDS = 60 if IS_MEASURING else 15
 
 Action = Callable[[Probes, str], object]
@@ -28,22 +28,22 @@ def systemctl(verb: str) -> Action:
 
 
 class Fault(NamedTuple):
-    """`pause` is the target for the longest pause in encryption, in seconds. Without `repair`, systemd ends the fault."""
+    """Without `repair`, systemd ends the fault. `detaches`: the connections to the master break before it is replaced."""
 
     name: str
     cause: Action
-    pause: float
     repair: Action | None = None
+    detaches: bool = True
 
 
 LOSSES = [
-    Fault("power_cut", power("off"), 15, Probes.boot),
-    Fault("network_cut", power("cut"), 15, power("join")),
-    Fault("frozen", systemctl("kill --signal=STOP"), 15),
-    Fault("stopped", systemctl("stop"), 1, systemctl("start")),
-    Fault("shut_down", power("stop"), 1, Probes.boot),
+    Fault("power_cut", power("off"), Probes.boot),
+    Fault("network_cut", power("cut"), power("join")),
+    Fault("frozen", systemctl("kill --signal=STOP"), detaches=False),
+    Fault("stopped", systemctl("stop"), systemctl("start")),
+    Fault("shut_down", power("stop"), Probes.boot),
 ]
-RESTARTS = [Fault("killed", systemctl("kill --signal=KILL"), 3), Fault("restarted", systemctl("restart"), 1)]
+RESTARTS = [Fault("killed", systemctl("kill --signal=KILL")), Fault("restarted", systemctl("restart"))]
 
 
 class InitialState(NamedTuple):
@@ -65,7 +65,7 @@ def initial(env: Environment, probes: Probes, require_promotion: Callable[[str],
 def wait_for_master(env: Environment, hosts: list[str], master: str, epoch: int) -> None:
     def follows(host: str) -> bool:
         server = env.server(host)
-        return server["can_encrypt"] and (server["master"], server["epoch"]) == (master, epoch)
+        return (server["state"], server["master"], server["epoch"]) == ("attached", master, epoch)
 
     wait_for(lambda: all(follows(host) for host in hosts), f"{hosts} follow {master} in epoch {epoch}")
 
@@ -82,18 +82,30 @@ def describe(env: Environment, pause: Pause, fault_began: float) -> dict[str, An
     return {"host": pause.host, **times, "refusals": pause.refusals, "journal": journal.splitlines()}
 
 
-def assert_nothing_lost(env: Environment, report: Report, name: str, recording: Recording, survivors: list[str], pause: float) -> None:
+def assert_nothing_lost(env: Environment, report: Report, name: str, recording: Recording, survivors: list[str], pause: float) -> Requests:
     requests = recording.read()
     failed, lost = requests.failed("decrypt", survivors), count_lost_values(env, requests, survivors[-1])
     longest = max(requests.longest_pause(host, recording.began) for host in survivors)
     again = max(requests.seconds_until_encrypting(host, recording.began) for host in survivors)
-    figures = {"encrypt_again_seconds": round(again, 2), "longest_pause_seconds": round(longest, 2)}
+    figures = {
+        "refused": len(requests.refused(survivors)),
+        "loss_reported_seconds": requests.seconds_until_grace_is_reported(survivors, recording.began),
+        "encrypt_again_seconds": round(again, 2),
+        "longest_pause_seconds": round(longest, 2),
+    }
     pauses = [describe(env, each, recording.began) for host in survivors for each in requests.pauses(host, recording.began)]
     report.add_fault(name, figures | {"failed_decrypts": len(failed), "acknowledged_lost": lost}, pauses=pauses)
     assert failed == []
     assert lost == 0
     report.check_duration(f"{name}: the pause in encryption", longest, pause)
-    report.check_duration(f"{name}: the time until encryption is back for good", again, max(pause, MAX_RECOVERY_SECONDS))
+    return requests
+
+
+def assert_nothing_refused(env: Environment, report: Report, fault: Fault, recording: Recording, survivors: list[str]) -> None:
+    requests = assert_nothing_lost(env, report, fault.name, recording, survivors, MAX_PAUSE_SECONDS)
+    assert requests.refused(survivors) == []
+    if fault.detaches:
+        assert requests.seconds_until_grace_is_reported(survivors, recording.began) is not None
 
 
 def test_nobody_takes_over_while_site_restarts_the_master(env: Environment, require_promotion: Callable[[str], None]) -> None:
@@ -114,19 +126,20 @@ def test_first_standby_replaces_a_lost_master(fault: Fault, env: Environment, pr
     if fault.repair:
         fault.repair(probes, old)
     assert master_and_epoch(env) == (new, epoch)
-    assert_nothing_lost(env, report, fault.name, initial.recording, survivors, fault.pause)
+    assert_nothing_refused(env, report, fault, initial.recording, survivors)
 
 
 @pytest.mark.parametrize("fault", RESTARTS * FAULT_RUNS, ids=lambda fault: fault.name)
 def test_master_that_is_back_at_once_keeps_its_role(fault: Fault, env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
     fault.cause(probes, initial.master)
     assert master_and_epoch(env) == (initial.master, initial.epoch)
-    assert_nothing_lost(env, report, fault.name, initial.recording, [host for host in env.servers if host != initial.master], fault.pause)
+    assert_nothing_refused(env, report, fault, initial.recording, [host for host in env.servers if host != initial.master])
 
 
 def test_nobody_takes_over_when_the_database_is_lost(env: Environment, initial: InitialState, report: Report) -> None:
     env.power("off", "db1")
     time.sleep(DATABASE_OUTAGE_SECONDS)  # the length of the fault
+    assert env.encryption_refusal("s1"), "no takeover is due without the database"
     env.power("on", "db1")
     returned = time.time()
     assert master_and_epoch(env) == (initial.master, initial.epoch)
@@ -142,4 +155,4 @@ def test_second_standby_takes_over_if_the_first_is_lost_too(env: Environment, pr
     for host in (initial.master, first):
         probes.boot(host)
     assert master_and_epoch(env) == (second, initial.epoch + 1)
-    assert_nothing_lost(env, report, "master_and_first_standby_lost", initial.recording, ["s1", second], 20)
+    assert_nothing_refused(env, report, Fault("master_and_first_standby_lost", power("off")), initial.recording, ["s1", second])
