@@ -19,7 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: {environment: prod, severity: critical}
             exp_annotations:
-              summary: "prod has no master: nothing new can be encrypted"
+              summary: "prod has no master: encryption stops unless a takeover is due"
               description: Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.
               runbook_url: https://example.com/runbooks/master-lost.md
       - eval_time: 75s

@@ -151,7 +151,7 @@ argument_specs:
         type: int
         default: 60
       sso_encrypt_while_detached:
-        description: Whether a server encrypts while the master is lost.
+        description: Whether a server encrypts while the master is lost, even if no automatic takeover is due.
         type: str
         choices: [refuse, allow]
         default: refuse

@@ -54,7 +54,7 @@ ALERT_KINDS = {
     ALERT_MASTER_LOST: AlertKind(
         AlertSeverity.CRITICAL,
         15,
-        "{environment} has no master: nothing new can be encrypted",
+        "{environment} has no master: encryption stops unless a takeover is due",
         "Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.",
         "master-lost",
     ),
