@@ -18,6 +18,7 @@ action_groups:
     - master_secret_restore
     - master_server
     - master_server_info
+    - master_state_info
     - rights_adoption
     - server
     - server_info

@@ -94,9 +94,10 @@
       when: &some_server_is_configured false in ansible_play_hosts | map('extract', hostvars, '_sso_is_predicting')
 
     - name: Show the state of the servers
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: status
+        public: false
       run_once: true
       when: *some_server_is_configured
 
@@ -119,9 +120,10 @@
   vars: *fast
   tasks:
     - name: Report what you must know
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: summary
+        public: false
 
     - name: Report the hosts that were left out
       ansible.builtin.import_role:

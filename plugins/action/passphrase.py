@@ -19,6 +19,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 PASSPHRASE_LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits
 
 
+def announcement(path: str, is_encrypted: bool) -> str:
+    text = f"A PASSPHRASE FOR BACKUPS WAS MADE: {path} on this control node. Put a copy into your password manager or safe, apart from the backups"
+    return f"{text}. To read it: ansible-vault view {path}" if is_encrypted else text
+
+
 class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("path", "encrypted_like")
     SPEC = {"path": {"type": "path", "required": True}, "encrypted_like": {"type": "path", "required": True}}
@@ -26,9 +31,11 @@ class ActionModule(ControlNodeAction):
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         if os.path.exists(options["path"]):
             return {"encrypted": files.is_encrypted(options["path"])}
+        result = {"changed": True, "encrypted": files.has_password}
         if self._task.check_mode:
             files.require_encryptable(options["path"], like=options["encrypted_like"])
-        else:
-            passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(PASSPHRASE_LENGTH))
-            files.write_secret(options["path"], f"{passphrase}\n".encode(), like=options["encrypted_like"])
-        return {"changed": True, "encrypted": files.has_password}
+            return result
+        passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(PASSPHRASE_LENGTH))
+        files.write_secret(options["path"], f"{passphrase}\n".encode(), like=options["encrypted_like"])
+        # This task prints the announcement itself, because people must read it even if the run ends before the next task.
+        return result | {"msg": announcement(options["path"], files.has_password), "_ansible_verbose_always": True}

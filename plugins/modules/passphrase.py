@@ -17,6 +17,7 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - Makes a file with a random passphrase, if there is none. The passphrase is in no variable, argument, result or diff.
+  - If the task makes the file, it prints the path, and asks you to keep a copy.
 options:
   path:
     description: The file. A relative path begins at the directory in which the playbook was started.

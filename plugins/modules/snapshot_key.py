@@ -80,13 +80,19 @@ content:
   type: str
 """
 
-import json
 import os
-import re
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists, staged_file
+from ansible_collections.holdfast.sso.plugins.module_utils._snapshot_key import (
+    CONFIG_PATH,
+    KEY_FILE_MODE,
+    KEY_PATH,
+    has_permissions,
+    needs_key,
+    parse_backup_label,
+)
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SPEC: dict[str, t.Any] = {
@@ -95,23 +101,10 @@ SPEC: dict[str, t.Any] = {
     "recipients": {"type": "list", "elements": "str"},
     "content": {"type": "str", "no_log": True},
     "wanted": {"type": "bool"},
-    "path": {"type": "path", "default": "/etc/ssod/snapshot-key.json"},
-    "config": {"type": "path", "default": "/etc/ssod/ssod.toml"},
+    "path": {"type": "path", "default": KEY_PATH},
+    "config": {"type": "path", "default": CONFIG_PATH},
     "ssoctl": {"type": "path", "default": "/opt/ssod/current/bin/ssoctl"},
 }
-KEY_FILE_MODE = 0o640
-
-
-def needs_key(config: bytes | None) -> bool:
-    return all(re.search(line, config or b"", re.MULTILINE) for line in (rb"^\[snapshots\]", rb"^may_become_master *= *true"))
-
-
-def parse_backup_label(content: bytes | None) -> str | None:
-    """The backup to which a key belongs. None if the file is missing or damaged."""
-    try:
-        return json.loads(content or b"")["backup"]
-    except (ValueError, KeyError, TypeError):
-        return None
 
 
 def make_key(module: AnsibleModule) -> bytes:
@@ -133,11 +126,6 @@ def install_key(path: str, content: bytes, group: int) -> None:
         os.chown(file.path, -1, group)
         os.chmod(file.path, KEY_FILE_MODE)
         file.commit()
-
-
-def has_permissions(path: str, group: int) -> bool:
-    status = os.stat(path)
-    return (status.st_uid, status.st_gid, status.st_mode & 0o7777) == (os.geteuid(), group, KEY_FILE_MODE)
 
 
 def update_key(module: AnsibleModule) -> dict[str, t.Any]:

@@ -37,7 +37,7 @@ def listener(env: Environment) -> Listener:
 
 @pytest.mark.parametrize("playbook", ["event_listener", "answer_lost_master"])
 def test_cluster_topology_is_refused(playbook: str, env: Environment, listener: Listener) -> None:
-    assert "replaces a lost" in env.run_failing_playbook(playbook, "-e", "sso_topology=cluster", "-e", "sso_event_mode=promote").output
+    assert "replaces a lost" in env.run_failing_playbook(playbook, "-e", "sso_topology=cluster", "-e", "sso_event_mode=promote").text
 
 
 class TestModePromote:

@@ -50,7 +50,7 @@ def newest_file(directory: Path, pattern: str) -> Path:
 
 def test_place_that_is_not_mounted_is_refused(env: Environment, folder: Path, variables: dict[str, Any]) -> None:
     absent = variables | {"sso_backup_copies": [{"directory": str(folder / "absent")}]}
-    assert "has no directory" in env.run_failing_playbook("backup_secret", "-e", json.dumps(absent)).output
+    assert "has no directory" in env.run_failing_playbook("backup_secret", "-e", json.dumps(absent)).text
 
 
 def test_each_holder_gets_a_share_and_each_place_a_copy(env: Environment, backups: Path, folder: Path, variables: dict[str, Any]) -> None:

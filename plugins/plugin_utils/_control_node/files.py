@@ -85,6 +85,12 @@ class ControlNodeFiles:
         """Writes a file that everybody may read."""
         _write_atomically(path, content, 0o644)
 
+    def write_with_umask(self, path: str, content: bytes) -> None:
+        """Write a file whose readers the user's umask decides."""
+        umask = os.umask(0o077)
+        os.umask(umask)
+        _write_atomically(path, content, 0o666 & ~umask)
+
     @contextlib.contextmanager
     def decrypted_path(self, path: str) -> t.Iterator[str]:
         """The path of a file with the decrypted content. If the file at `path` is not encrypted, this is `path`. If it is encrypted, this

@@ -94,7 +94,7 @@ def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 
 
 def _is_online_with_quorum(output: str) -> bool:
-    """`output` comes from tasks/promote_preflight.yml: the XML of crm_mon and, in the last line, the cluster's name for the host."""
+    """`output` comes from tasks/promote/preflight.yml: the XML of crm_mon and, in the last line, the cluster's name for the host."""
     return 'with_quorum="true"' in output and output.splitlines()[-1] in re.findall(r'<node name="([^"]+)"[^>]* online="true"', output)
 
 

@@ -1,15 +1,14 @@
 ---
 # The alert is only a reason to check. What happens next depends on the present state of the servers and the database.
 - name: Ask the servers for their state
-  ansible.builtin.import_tasks: ask_one.yml
+  ansible.builtin.import_tasks: ask_one_server.yml
   vars:
     _sso_must_reach_database: true
 
 - name: Refuse to react, and list every reason
-  ansible.builtin.assert:
-    that: _sso_event_answer.refusals | length == 0
-    fail_msg: "{{ ['there is no reaction to the lost master, and nothing was changed'] + _sso_event_answer.refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: there is no reaction to the lost master, and nothing was changed
+    reasons: "{{ _sso_event_answer.refusals }}"
   run_once: true
 
 - name: Record until when the master may come back by itself
@@ -30,12 +29,11 @@
   changed_when: false
 
 - name: Refuse to react if the database was lost in the meantime
-  ansible.builtin.assert:
-    that: __sso_event_look.environment | default(none) is not none
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ _sso_event_witness }} lost the SSO database while this run waited for the master. So it is not known whether the master is active, and
       nothing was changed. Bring the database back first
-    quiet: true
+  when: __sso_event_look.environment | default(none) is none
   run_once: true
 
 - name: Report that no server must be promoted
@@ -55,7 +53,7 @@
       run_once: true
 
     - name: Prepare the promotion for a person's confirmation
-      ansible.builtin.include_tasks: answer_lost_ask.yml
+      ansible.builtin.include_tasks: answer_lost/ask.yml
       vars:
         sso_new_master: "{{ _sso_event_standby }}"
         sso_expected_epoch: "{{ _sso_event_epoch }}"

@@ -1,25 +1,20 @@
 ---
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: gather_state.yml
 
 - name: Find the master
-  ansible.builtin.import_tasks: activate.yml
-
-- name: Refuse to continue without the master
-  ansible.builtin.import_tasks: reach_master.yml
-
-- name: Find the current master secret
-  ansible.builtin.include_tasks: secret.yml
-  when: _sso_current_master is truthy
+  ansible.builtin.import_tasks: find_master.yml
+  vars:
+    _sso_purpose: backup
 
 - name: Make a backup, unless the recorded one is in its place, and copy it to the control node
-  ansible.builtin.include_tasks: make_backup.yml
+  ansible.builtin.include_tasks: backup/make.yml
   when: _sso_current_master is truthy
 
 - name: Show where the backup is
   ansible.builtin.debug:
     msg:
-      - "the backup of the master secret is {{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.stat.path }} on this control node"
+      - "the backup of the master secret is {{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.path }} on this control node"
       - "{{ 'it opens with ' ~ (_sso_backup_passphrase_file if not _sso_backup_recipients else sso_backup_reminder) }}"
   run_once: true
   when: _sso_current_master is truthy and not ansible_check_mode

@@ -5,8 +5,7 @@
     timeout: "{{ sso_distribution_timeout }}"
     caller: "{{ _sso_master_operator }}"
   become: true
-  delegate_to: "{{ _sso_current_master }}"
+  delegate_to: "{{ _sso_current_master or inventory_hostname }}"  # Ansible needs a host even if it skips the task
   run_once: true
-  register: __sso_distribution
   # In check mode, servers that are not enrolled yet cannot be asked.
   when: not ansible_check_mode

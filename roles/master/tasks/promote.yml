@@ -1,43 +1,43 @@
 ---
 # This runs in an incident: it has few tasks, gathers no facts, asks nothing, and refuses before it changes anything.
 - name: Record the time
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: start
 
 - name: Ask the new master for its state
-  ansible.builtin.import_tasks: promote_look.yml
+  ansible.builtin.import_tasks: promote/ask_candidate.yml
 
 - name: Choose a backup, in case the new master has no keyring
-  ansible.builtin.import_tasks: find_backup.yml
+  ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
     _sso_wanted_key_id: "{{ _sso_candidate_environment.current_key_id | default('', true) }}"
 
 - name: Refuse a promotion that cannot work
-  ansible.builtin.import_tasks: promote_preflight.yml
+  ansible.builtin.import_tasks: promote/preflight.yml
 
 - name: Promote
   when: not _sso_is_promoted
   block:
     # Do this before the old master steps down. If the backup cannot be decrypted, the old master stays.
     - name: Give the new master the master secret
-      ansible.builtin.include_tasks: promote_restore.yml
+      ansible.builtin.include_tasks: promote/restore_secret.yml
       when: _sso_needs_restore
 
     - name: Step down the old master
-      ansible.builtin.import_tasks: promote_step_down.yml
+      ansible.builtin.import_tasks: promote/step_down.yml
       when: not _sso_is_cluster
 
     - name: Activate the new master
-      ansible.builtin.include_tasks: promote_activate.yml
+      ansible.builtin.include_tasks: promote/activate.yml
       when: not _sso_is_cluster
 
     - name: Let the cluster promote the new master
-      ansible.builtin.include_tasks: promote_move.yml
+      ansible.builtin.include_tasks: promote/move.yml
       when: _sso_is_cluster
 
     - name: Check that the other servers have the master secret
-      ansible.builtin.import_tasks: promote_distribute.yml
+      ansible.builtin.import_tasks: promote/notify_servers.yml
 
 # An activation also repairs the database, unless a cluster has asked for it. So ask for one even if the server is the master already.
 - name: Write back what the database has lost in a rollback
@@ -52,7 +52,7 @@
   when: _sso_is_promoted or (_sso_is_cluster and not ansible_check_mode)
 
 - name: Prove that every server works
-  ansible.builtin.import_tasks: promote_prove.yml
+  ansible.builtin.import_tasks: selftest.yml
 
 - name: Report
-  ansible.builtin.import_tasks: promote_report.yml
+  ansible.builtin.import_tasks: promote/report.yml

@@ -1,24 +1,16 @@
 ---
 - name: Record the time
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: start
 
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: gather_state.yml
 
 - name: Find the master
-  ansible.builtin.import_tasks: activate.yml
-
-- name: Refuse to continue without the master
-  ansible.builtin.import_tasks: reach_master.yml
-
-- name: Refuse a rotation if there is no master or no master secret
-  ansible.builtin.assert:
-    that: _sso_current_master is truthy and __sso_environment.environment.current_key_id is truthy
-    fail_msg: the environment has no master secret to rotate; run site.yml, which makes one
-    quiet: true
-  run_once: true
+  ansible.builtin.import_tasks: find_master.yml
+  vars:
+    _sso_purpose: rotate
 
 - name: Check the progress of the rotation
   holdfast.sso.master_secret_info:
@@ -42,7 +34,7 @@
   when: __sso_before_rotation.rotation.left == 0 or __sso_before_rotation.secret.next_key_id is truthy
 
 - name: Record the next secret
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: next secret
     _sso_step_result: "{{ _sso_next_key_id or ('would be generated' if _sso_is_rotating else 'none is due') }}"
@@ -51,13 +43,13 @@
   when: _sso_is_rotating and not ansible_check_mode
   block:
     - name: Back up the keyring with the next secret
-      ansible.builtin.include_tasks: make_backup.yml
+      ansible.builtin.include_tasks: backup/make.yml
 
     - name: Record the backup
-      ansible.builtin.import_tasks: step.yml
+      ansible.builtin.import_tasks: record_step.yml
       vars:
         _sso_step: verified backup
-        _sso_step_result: "{{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.stat.path }} on the control node"
+        _sso_step_result: "{{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.path }} on the control node"
 
     - name: Make the next secret the current one, if every server has it
       holdfast.sso.master_secret:
@@ -71,14 +63,14 @@
       register: __sso_rotated
 
     - name: Record the switch
-      ansible.builtin.import_tasks: step.yml
+      ansible.builtin.import_tasks: record_step.yml
       vars:
         _sso_step: current
         _sso_step_result: "{{ __sso_rotated.rotation.servers | length }} servers hold it{{ _sso_left_behind }}"
         _sso_left_behind: "{{ ', and not ' ~ sso_rotate_without | holdfast.sso.as_list | join(', ') if sso_rotate_without | holdfast.sso.as_list else '' }}"
 
 - name: Re-encrypt every value under the current secret
-  ansible.builtin.include_tasks: rotate_renew.yml
+  ansible.builtin.include_tasks: rotate/reencrypt.yml
   vars:
     _sso_rotation: "{{ __sso_rotated.rotation | default(__sso_before_rotation.rotation) }}"
   when: _sso_is_rotating or __sso_before_rotation.rotation.left > 0
@@ -87,7 +79,7 @@
   when: (_sso_is_rotating or __sso_before_rotation.rotation.left > 0) and not ansible_check_mode
   block:
     - name: Back up the present keyring
-      ansible.builtin.include_tasks: make_backup.yml
+      ansible.builtin.include_tasks: backup/make.yml
 
     - name: Check that the servers have the current secret
       holdfast.sso.master_secret_distribution:
@@ -99,7 +91,7 @@
       run_once: true
 
 - name: Test that every server works
-  ansible.builtin.import_tasks: promote_prove.yml
+  ansible.builtin.import_tasks: selftest.yml
   vars:
     _sso_candidate: "{{ _sso_current_master }}"  # this server asks the others
 

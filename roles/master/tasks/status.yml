@@ -1,6 +1,6 @@
 ---
 - name: Ask the servers for their state
-  ansible.builtin.import_tasks: ask_one.yml
+  ansible.builtin.import_tasks: ask_one_server.yml
 
 - name: Show the state of the servers
   ansible.builtin.debug:

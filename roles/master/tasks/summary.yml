@@ -6,7 +6,7 @@
     config: "{{ '/etc/ssod/ssod.toml' if 'sso_servers' in group_names else omit }}"
     alertmanager: >-
       {{ _sso_monitoring_directory ~ '/alertmanager.yml' if 'sso_monitoring' in group_names and sso_monitoring_install | default(true) | bool else omit }}
-    try_places: "{{ _sso_snapshot_changes | map(attribute='changed', default=false) | select | list | length > 0 }}"
+    try_places: "{{ _sso_snapshot_settings_changed | default(false) or __sso_made_snapshot_key.changed | default(false) }}"
     caller: "{{ sso_operator if 'sso_servers' in group_names else omit }}"
   become: true
   vars:
@@ -15,12 +15,6 @@
       - {name: ssod, group: sso_servers, directory: /etc/ssod/tls}
       - {name: PostgreSQL, group: sso_database, directory: /etc/postgresql/tls}
       - {name: Prometheus, group: sso_monitoring, directory: "{{ _sso_monitoring_directory }}/tls"}
-    _sso_snapshot_changes:
-      - "{{ __sso_written | default({}) }}"
-      - "{{ __sso_snapshot_directories | default({}) }}"
-      - {changed: "{{ (__sso_snapshot_directories | default({})).needs_restart | default(false) }}"}
-      - "{{ __sso_rclone_config | default({}) }}"
-      - "{{ __sso_made_snapshot_key | default({}) }}"
   register: __sso_host_summary
 
 - name: Show what you must know

@@ -1,4 +1,11 @@
 ---
+# From tasks/plan.yml. In check mode, a new environment has no master yet.
+_sso_current_master: "{{ __sso_master_plan.master }}"
+_sso_kept_backup: "{{ __sso_master_plan.kept_backup }}"
+_sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
+_sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
+_sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
+
 # A delegated task uses the variables of the play's host, and not those of the host that it is delegated to.
 _sso_master_operator: "{{ hostvars[_sso_current_master].sso_operator | default(sso_operator) }}"
 _sso_restore_operator: "{{ hostvars[_sso_restore_to].sso_operator | default(sso_operator) }}"
@@ -30,19 +37,7 @@ _sso_credentials_next: >-
 
 _sso_backup_shares: "{{ sso_backup_shares | holdfast.sso.as_dict }}"
 _sso_backup_copies: "{{ sso_backup_copies | holdfast.sso.as_list }}"
-# Shares are made once for the same holders and threshold. If there are several sets, the newest one counts.
-_sso_escrows: >-
-  {%- set found = [] -%}
-  {%- for path in query('ansible.builtin.fileglob', _sso_backup_dir ~ '/escrow-*.json') -%}
-  {%- set escrow = lookup('ansible.builtin.file', path) | from_json -%}
-  {%- if escrow.holders == _sso_backup_shares.holders and escrow.threshold == _sso_backup_shares.threshold | int -%}
-  {%- set _ = found.append(escrow) -%}
-  {%- endif -%}
-  {%- endfor -%}
-  {{ found | sort(attribute='made_at') }}
-_sso_backup_recipients: >-
-  {{ [(_sso_escrows | last).recipient if _sso_escrows else 'shares that are not made yet'] if _sso_backup_shares
-     else sso_backup_recipients | holdfast.sso.as_list | unique | sort }}
+_sso_shares_name: "{{ _sso_new_shares.identity[:8] }}"
 
 # The places of the backup that the environment relies on, as text.
 _sso_backup_places: >-
@@ -50,46 +45,19 @@ _sso_backup_places: >-
      + (_sso_backup_copies | map(attribute='host', default='the control node') | zip(_sso_backup_copies | map(attribute='directory'))
         | map('join', ':') | list) }}
 
-# The backups on the control node that contain the secret _sso_wanted_key_id, newest last.
-_sso_backups_kept: >-
-  {%- set found = [] -%}
-  {%- for path in query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') -%}
-  {%- set about = lookup('ansible.builtin.file', path) | from_json -%}
-  {%- if _sso_wanted_key_id in about.key_ids and path | regex_replace('\.about\.json$', '') is file -%}
-  {%- set _ = found.append({'path': path | regex_replace('\.about\.json$', ''), 'made_at': about.made_at,
-                            'sha256': about.sha256, 'protection': about.protection,
-                            'recipients': about.recipients | default([])}) -%}
-  {%- endif -%}
-  {%- endfor -%}
-  {{ found | sort(attribute='made_at') }}
-
 # Check mode has not written ssod.toml. So if the role server has run on the master, the inventory says whether snapshots would be on.
+_sso_snapshot_server: "{{ _sso_current_master }}"
 _sso_predicted_snapshots: >-
-  {{ hostvars[_sso_current_master].sso_snapshots | default(true) | bool
-     if ansible_check_mode and hostvars[_sso_current_master]._sso_is_predicting | default(true) is false else none }}
-# The standbys that answer, or on which the role server has just run. The others get the key at the next run of site.yml.
-_sso_snapshot_key_takers: >-
-  {{ __sso_environment.servers | default([], true) | selectattr('may_become_master') | map(attribute='name') | reject('equalto', _sso_current_master)
-     | select('in', _sso_answering + _sso_configured_now) | select('in', ansible_play_hosts) | list }}
+  {{ hostvars[_sso_snapshot_server].sso_snapshots | default(true) | bool
+     if ansible_check_mode and hostvars[_sso_snapshot_server]._sso_is_predicting | default(true) is false else omit }}
 _sso_configured_now: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('_sso_installed_in', 'defined') | map(attribute='inventory_hostname') | list }}
 
-# The result of tasks/look.yml. If a host or its ssod did not answer, it has no "server".
-_sso_answering: >-
-  {%- set answering = [] -%}
-  {%- for name in ansible_play_hosts_all if hostvars[name].__sso_look.server is defined -%}
-  {%- set _ = answering.append(name) -%}
-  {%- endfor -%}
-  {{ answering }}
-# The server that is asked about the environment: one that answers, and if possible one that reaches the SSO database.
-_sso_witness: >-
-  {%- set found = [] -%}
-  {%- for name in _sso_answering if name in ansible_play_hosts -%}
-  {%- set _ = found.append([0 if hostvars[name].__sso_look.environment else 1, name]) -%}
-  {%- endfor -%}
-  {{ (found | sort | first | default([0, inventory_hostname]))[1] }}
-# Whether the master was part of this run, and did not answer or failed. This is false for a master that --limit excludes.
-_sso_master_is_left_out: "{{ _sso_current_master in ansible_play_hosts_all | difference(ansible_play_hosts) }}"
+# The result of tasks/gather_state.yml. If a host or its ssod did not answer, it has no "server".
+_sso_server_states: >-
+  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_look') | map('default', {}))) | dict2items }}
+_sso_answering: "{{ _sso_server_states | selectattr('value.server', 'defined') | map(attribute='key') | list }}"
+_sso_witness: "{{ _sso_server_states | selectattr('key', 'in', ansible_play_hosts) | items2dict | holdfast.sso.server_to_ask or inventory_hostname }}"
 _sso_restore_environment: "{{ hostvars[sso_restore_host].__sso_look.environment if sso_restore_host | default('', true) in _sso_answering else {} }}"
 
 # Promotion: the candidate is the server that becomes the master. It reports its own state, and that of all other servers.
@@ -98,7 +66,7 @@ _sso_candidate_look: "{{ __sso_candidate_look if (__sso_candidate_look | default
 _sso_candidate_answers: "{{ _sso_candidate_look != {} }}"
 _sso_candidate_environment: "{{ _sso_candidate_look.environment | default({}, true) }}"
 _sso_candidate_server: "{{ _sso_candidate_look.server | default({}) }}"
-# From tasks/promote_preflight.yml: the cluster's name for the candidate, and the time at which a preference for the candidate expires.
+# From tasks/promote/preflight.yml: the cluster's name for the candidate, and the time at which a preference for the candidate expires.
 _sso_candidate_node: "{{ __sso_cluster.stdout_lines | default([], true) | last | default('') }}"
 _sso_preference_end: "{{ __sso_cluster.stdout_lines[-2] }}"
 # The resource that must move. The master follows the database.
@@ -139,7 +107,7 @@ _sso_event_master_acts: "{{ __sso_event_look.environment | default(none) | holdf
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"
 _sso_is_rotating: "{{ _sso_next_key_id != '' or (__sso_prepared | default({})) is changed }}"
 
-# The result of tasks/ask_one.yml: one server reports the state of all servers.
+# The result of tasks/ask_one_server.yml: one server reports the state of all servers.
 _sso_status: "{{ __sso_status.results | selectattr('server', 'defined') | last | default({}) }}"
 _sso_status_candidates: "{{ (_sso_status.everywhere | default({}, true)).candidates | default([], true) }}"
 _sso_promotion_command: >-

@@ -19,3 +19,5 @@ def test_passphrase_is_written_where_the_playbook_was_started(tmp_path: pathlib.
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout
     assert len((tmp_path / "passphrase").read_text()) == 33
+    assert f"A PASSPHRASE FOR BACKUPS WAS MADE: {tmp_path}/passphrase" in " ".join(result.stdout.split())
+    assert (tmp_path / "passphrase").read_text().strip() not in result.stdout

@@ -45,4 +45,4 @@ def test_the_reason_against_a_restore_is_named(tmp_path: pathlib.Path, host: str
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 2, done.stdout
-    assert [reason in each for each in json.loads(done.stdout.partition('"msg": ')[2].partition("]")[0] + "]")[1:]] == [True]
+    assert [reason in each for each in json.loads(done.stdout.partition('"reasons": ')[2].partition("]")[0] + "]")] == [True]

@@ -31,14 +31,13 @@
     - not _sso_is_cluster or _sso_needs_restore
 
 - name: Refuse the promotion, and list every reason
-  ansible.builtin.assert:
-    that: _sso_promotion_refusals | length == 0
-    fail_msg: "{{ ['the promotion was refused, and nothing was changed'] + _sso_promotion_refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: the promotion was refused, and nothing was changed
+    reasons: "{{ _sso_promotion_refusals }}"
   run_once: true
 
 - name: Record the time of the checks
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: "checked {{ _sso_candidate }}"
     _sso_step_result: "{{ 'it is the master already' if _sso_is_promoted else 'it can be the master' }}"

@@ -15,12 +15,11 @@
       register: __sso_copy_directory
 
     - name: Refuse a missing directory
-      ansible.builtin.assert:
-        that: __sso_copy_directory.stat.isdir | default(false)
-        fail_msg: >-
+      holdfast.sso.refuse:
+        reasons: >-
           {{ _sso_copy.host | default('the control node') }} has no directory {{ _sso_copy.directory }} for a copy of the backup: mount or make
           it, or take it out of sso_backup_copies. The backup itself is made and verified
-        quiet: true
+      when: not __sso_copy_directory.stat.isdir | default(false)
 
     - name: Copy the backup and its description
       ansible.builtin.copy:
@@ -28,6 +27,6 @@
         dest: "{{ _sso_copy.directory }}/{{ item | basename }}"
         mode: "0600"
       diff: false
-      loop: ["{{ _sso_counted_file }}", "{{ _sso_counted_file }}.about.json"]
+      loop: ["{{ _sso_kept_backup }}", "{{ _sso_kept_backup }}.about.json"]
       loop_control:
         label: "{{ item | basename }}"

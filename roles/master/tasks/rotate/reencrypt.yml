@@ -21,24 +21,22 @@
   register: __sso_renewed
 
 - name: Record how many values were re-encrypted
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: re-encrypted
     _sso_step_result: "{{ __sso_renewed.rotation.renewed }} values, {{ __sso_renewed.rotation.left }} to go"
 
 - name: Refuse to leave values under a retired secret
-  ansible.builtin.assert:
-    that: __sso_renewed.rotation.renewed > 0
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ __sso_renewed.rotation.left }} values are still under a retired secret, so it stays in the keyring.
       {{ 'These cannot be decrypted, so write them again: ' ~ __sso_renewed.rotation.damaged ~ '. Then run' if __sso_renewed.rotation.damaged
          else 'Somebody was writing them. Run' }} this again
-    quiet: true
   run_once: true
-  when: __sso_renewed.rotation.left > 0 and not ansible_check_mode
+  when: __sso_renewed.rotation.left > 0 and __sso_renewed.rotation.renewed == 0 and not ansible_check_mode
 
 - name: Continue
-  ansible.builtin.include_tasks: rotate_renew.yml
+  ansible.builtin.include_tasks: rotate/reencrypt.yml
   vars:
     _sso_rotation: "{{ __sso_renewed.rotation }}"
   when: __sso_renewed.rotation.left > 0 and not ansible_check_mode

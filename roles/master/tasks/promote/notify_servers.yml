@@ -12,7 +12,7 @@
   when: not ansible_check_mode and _sso_candidate_environment.current_key_id is truthy
 
 - name: Record the time of the distribution
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_found: "{{ __sso_distribution.distribution }}"
     _sso_step: told the other servers

@@ -31,10 +31,9 @@
       changed_when: false
 
     - name: Refuse to report success
-      ansible.builtin.fail:
-        msg: >-
-          {{ ['the cluster has not made ' ~ _sso_candidate ~ ' the master within ' ~ sso_cluster_promotion_timeout | int ~ ' s. It reports:']
-             + __sso_why_not.stdout_lines + [__sso_move.msg | default('')] }}
+      holdfast.sso.refuse:
+        heading: the cluster has not made {{ _sso_candidate }} the master within {{ sso_cluster_promotion_timeout | int }} s
+        reasons: "{{ ['the cluster reports:'] + __sso_why_not.stdout_lines + [__sso_move.msg | default('')] }}"
   always:
     - name: Remove the preference
       holdfast.sso.cluster_configuration:
@@ -44,7 +43,7 @@
       changed_when: false
 
 - name: Record the time of the move
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: "the cluster moved {{ _sso_moved }}"
     _sso_step_result: >-

@@ -13,7 +13,7 @@
   when: not ansible_check_mode
 
 - name: Record the time of the test
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: encrypted and decrypted
     _sso_step_result: >-

@@ -13,7 +13,7 @@
   when: _sso_old_master_acts
 
 - name: Record the time of stepping down
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: "stepped down {{ _sso_old_master or 'nobody' }}"
     _sso_step_result: >-

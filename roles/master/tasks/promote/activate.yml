@@ -12,7 +12,7 @@
   when: not (ansible_check_mode and (_sso_needs_restore or __sso_stepped_down is changed))
 
 - name: Record the time of the activation
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: "made {{ _sso_candidate }} the master"
     _sso_step_result: "{{ 'would be done' if ansible_check_mode else 'epoch ' ~ __sso_promoted.master.epoch }}"

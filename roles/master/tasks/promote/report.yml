@@ -7,10 +7,8 @@
   run_once: true
 
 - name: Fail if a server that answers cannot encrypt and decrypt
-  ansible.builtin.assert:
-    that: _sso_unproved | length == 0
-    fail_msg: >-
-      {{ [_sso_candidate ~ ' is the master, but these servers do not encrypt and decrypt. See `systemctl status ssod` there'] + _sso_unproved }}
-    quiet: true
+  holdfast.sso.refuse:
+    heading: "{{ _sso_candidate }} is the master, but these servers do not encrypt and decrypt. See `systemctl status ssod` there"
+    reasons: "{{ _sso_unproved }}"
   run_once: true
   when: not ansible_check_mode

@@ -1,6 +1,6 @@
 ---
 - name: Restore the control node's backup
-  ansible.builtin.import_tasks: restore_to.yml
+  ansible.builtin.import_tasks: restore/on_host.yml
   vars:
     _sso_restore_to: "{{ _sso_candidate }}"
 
@@ -17,7 +17,7 @@
   when: not _sso_is_cluster and not ansible_check_mode
 
 - name: Record the time of the restore
-  ansible.builtin.import_tasks: step.yml
+  ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: "restored {{ _sso_restore_file | basename }}"
     _sso_step_result: "{{ 'would be done' if ansible_check_mode else __sso_restored.restored.current_key_id }}"

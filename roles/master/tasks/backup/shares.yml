@@ -1,11 +1,4 @@
 ---
-- name: Refuse shares together with recipients, who could open a backup alone
-  ansible.builtin.assert:
-    that: not sso_backup_recipients | holdfast.sso.as_list
-    fail_msg: sso_backup_shares and sso_backup_recipients are both set, but each recipient could open a backup alone; unset one
-    quiet: true
-  run_once: true
-
 # In its memory, the master splits the private key of the backups into shares, and encrypts each share for its holder. The description of
 # the shares (escrow.json) is copied last. If a run stops before that, the next run ignores its shares and makes new ones.
 - name: Make the shares
@@ -28,9 +21,9 @@
       register: __sso_shares
       changed_when: true
 
-    - name: Record the name of the shares
+    - name: Record the description of the shares
       ansible.builtin.set_fact:
-        _sso_shares_name: "{{ (__sso_shares.stdout | from_json).identity[:8] }}"
+        _sso_new_shares: "{{ __sso_shares.stdout | from_json }}"
 
     - name: Copy them to the control node
       ansible.builtin.fetch:

@@ -1,14 +1,14 @@
 ---
 - name: Ask the standby for the state of all servers
-  ansible.builtin.import_tasks: promote_look.yml
+  ansible.builtin.import_tasks: promote/ask_candidate.yml
 
 - name: Choose a backup, in case the new master has no keyring
-  ansible.builtin.import_tasks: find_backup.yml
+  ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
     _sso_wanted_key_id: "{{ _sso_candidate_environment.current_key_id | default('', true) }}"
 
 - name: Refuse a promotion that cannot work
-  ansible.builtin.import_tasks: promote_preflight.yml
+  ansible.builtin.import_tasks: promote/preflight.yml
 
 - name: Store the promotion, and notify people
   delegate_to: localhost

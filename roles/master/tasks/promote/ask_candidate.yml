@@ -1,5 +1,5 @@
 ---
-# Ask only the new master, so that a frozen server does not delay the promotion. After the promotion, tasks/promote_prove.yml asks the other
+# Ask only the new master, so that a frozen server does not delay the promotion. After the promotion, tasks/selftest.yml asks the other
 # servers too. Check mode promotes nothing, so it asks them here.
 - name: Ask the new master for its state
   holdfast.sso.server_info:

@@ -1,0 +1,57 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Copies the verified backup and its description from the master to the control node. It keeps no file that is not this backup."""
+
+from __future__ import annotations
+
+import base64
+import os
+import pathlib
+import typing as t
+
+from ansible.errors import AnsibleActionFail
+from ansible_collections.holdfast.sso.plugins.module_utils._files import sha256_hex
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+
+
+class ActionModule(ControlNodeAction):
+    _requires_connection = True
+    REQUIRED_PACKAGES = ()
+    PATH_OPTIONS = ("directory",)
+    SPEC = {
+        "backup": {"type": "dict", "required": True},
+        "directory": {"type": "path", "required": True},
+        "prefix": {"type": "str", "required": True},
+    }
+
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        backup = options["backup"]
+        if self._task.check_mode and backup["sha256"] is None:
+            return {"changed": True, "path": None}
+        path = os.path.join(options["directory"], f"{options['prefix']}-{backup['current_key_id'][:8]}-{backup['sha256'][:8]}.age")
+        content, about = self._read_on_host(backup["path"]), self._read_on_host(backup["about_path"])
+        # The description is last, because a later run finds the backup through it.
+        wanted = {path: content, path + ABOUT_SUFFIX: about}
+        outdated = [each for each in wanted if not os.path.isfile(each) or pathlib.Path(each).read_bytes() != wanted[each]]
+        if sha256_hex(content) == backup["sha256"] and not self._task.check_mode:
+            for each in outdated:
+                files.write_with_umask(each, wanted[each])
+            content = files.read(path)
+        if sha256_hex(content) != backup["sha256"]:
+            difference = f"the copy for {path} has SHA-256 {sha256_hex(content)}; the backup that was verified on the master has {backup['sha256']}"
+            return refusal([f"{difference}: run this again. If it happens again, check the disks"])
+        return {"changed": bool(outdated), "path": path if not (self._task.check_mode and outdated) else None}
+
+    def _read_on_host(self, path: str) -> bytes:
+        try:
+            result = self._execute_module("ansible.legacy.slurp", {"src": path}, task_vars=self._task_vars)
+        finally:
+            self._remove_tmp_path(self._connection._shell.tmpdir)
+        if result.get("failed"):
+            raise AnsibleActionFail(f"{path} cannot be read on the master: {result.get('msg')}")
+        return base64.b64decode(result["content"])

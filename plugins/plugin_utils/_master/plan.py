@@ -1,0 +1,198 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides what the role master must do, or why it refuses. It reads nothing, and never chooses a master for an environment that had one."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+Fields = t.Mapping[str, t.Any]
+# A master that is not part of the run counts as active for this long after its last confirmation in the database.
+MAX_UNCONFIRMED_SECONDS = 15
+
+
+@dataclasses.dataclass(frozen=True)
+class MasterRun:
+    """The run of a playbook. plugins/modules/master_plan.py describes most fields."""
+
+    purpose: str
+    environment: str
+    asked: str
+    servers: t.Sequence[str]
+    play_hosts: t.Sequence[str]
+    remaining_hosts: t.Sequence[str]
+    first_master: str
+    silent: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
+    configured: t.Sequence[str] = ()
+    is_cluster: bool = False
+    must_be_master: bool = False
+    predicted_snapshots: bool | None = None
+    check_mode: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class BackupSettings:
+    """How backups are protected, and what the control node has for it."""
+
+    passphrase_file: str
+    has_passphrase: bool = False
+    may_replace_passphrase: bool = False
+    own_recipients: t.Sequence[str] = ()
+    uses_shares: bool = False
+    shares_recipient: str | None = None
+
+    @property
+    def needs_shares(self) -> bool:
+        return self.uses_shares and self.shares_recipient is None
+
+    @property
+    def recipients(self) -> list[str]:
+        """Empty if backups have a passphrase."""
+        return [self.shares_recipient or "shares that are not made yet"] if self.uses_shares else sorted(set(self.own_recipients))
+
+
+@dataclasses.dataclass(frozen=True)
+class MasterPlan:
+    """plugins/modules/master_plan.py describes the fields."""
+
+    master: str | None
+    epoch: int
+    recipients: list[str]
+    needs_shares: bool
+    is_available: bool = False
+    needs_setup: bool = False
+    needs_secret: bool = False
+    needs_backup: bool = False
+    needs_snapshot_key_copies: bool = False
+    kept_backup: str | None = None
+    standbys: list[str] = dataclasses.field(default_factory=list)
+
+
+def server_to_ask(states: t.Mapping[str, Fields]) -> str:
+    """The best server to ask: the master, or one that reaches the SSO database, or one that answers. Empty if none answers."""
+
+    def rank(name: str) -> tuple[bool, bool, str]:
+        environment = states[name].get("environment") or {}
+        return not environment, environment.get("master") != name, name
+
+    return min((name for name, state in states.items() if "server" in state), key=rank, default="")
+
+
+def master_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> list[str]:
+    """Why the role must not continue. `state` is the result of the module master_state_info."""
+    if not state["environment"]:
+        return [
+            f"{run.asked} cannot reach the SSO database, which names the master ({state['database'].get('detail') or 'no detail'}), and no other"
+            " server that answers can: bring it back first (docs/runbooks/database-unreachable.md)"
+        ]
+    master_check = _present_master_errors if state["environment"]["master"] else _missing_master_errors
+    return [*master_check(run, state["environment"]), *_secret_errors(run, state), *_backup_errors(run, state, backup)]
+
+
+def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_backup: str | None) -> MasterPlan:
+    """What is to do if there are no errors. `kept_backup` is the control node's copy of the recorded backup, if it has the wanted protection."""
+    environment, secret = state["environment"], state["secret"]
+    master = environment["master"]
+    plan = MasterPlan(master, environment["epoch"], backup.recipients, backup.needs_shares)
+    if master is None:
+        # Check mode makes no master, so it cannot predict more than that. With a cluster, only check mode gets here.
+        return dataclasses.replace(plan, needs_setup=not run.is_cluster, needs_secret=not run.check_mode)
+    if _is_left_out(run, master):
+        return plan
+    plan = dataclasses.replace(plan, is_available=True, needs_secret=environment["current_key_id"] is None)
+    if secret is None:
+        return dataclasses.replace(plan, needs_setup=True)
+    recorded, key = secret["backup"] or {}, state["snapshot_key"]
+    wants_key = key["wanted"] if run.predicted_snapshots is None else run.predicted_snapshots
+    is_kept = kept_backup is not None and recorded.get("key_id") == secret["current_key_id"] and bool(backup.recipients or backup.has_passphrase)
+    standbys = _available_standbys(run, state)
+    return dataclasses.replace(
+        plan,
+        needs_setup=plan.needs_secret,
+        needs_backup=not is_kept or (wants_key and key["backup"] != recorded["sha256"]),
+        needs_snapshot_key_copies=bool(standbys) or (wants_key and key["has_wrong_permissions"]),
+        kept_backup=kept_backup,
+        standbys=standbys,
+    )
+
+
+def _is_left_out(run: MasterRun, host: str | None) -> bool:
+    """Whether the host was part of this run, and did not answer or failed. This is false for a host that --limit excludes."""
+    return host in run.play_hosts and host not in run.remaining_hosts
+
+
+def _available_standbys(run: MasterRun, state: Fields) -> list[str]:
+    """The standbys that answer, or on which the role server has just run. The others get the key at the next run of site.yml."""
+    names = [each["name"] for each in state["servers"] or () if each["may_become_master"] and each["name"] != state["environment"]["master"]]
+    return [name for name in names if name in run.remaining_hosts and (name not in run.silent or name in run.configured)]
+
+
+def _missing_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[str]:
+    if run.is_cluster:
+        # In check mode on clean hosts, the cluster does not exist yet.
+        if not run.check_mode or run.purpose == "rotate":
+            yield "no server is the master, and the cluster decides which is: see crm_mon --one-shot on a member, and ssoctl status there"
+    elif environment["current_key_id"]:
+        yield (
+            f"no server is the master, and the environment has a master secret ({environment['current_key_id']}): run promote_master.yml"
+            " -e sso_new_master=HOST, with the host that is to be the master"
+        )
+    elif run.first_master not in run.remaining_hosts:
+        yield (
+            f"{run.first_master} must become the master of this new environment, but is not part of this run: run this again without --limit,"
+            " or name another host in group sso_master"
+        )
+    elif run.must_be_master and not run.check_mode:
+        yield f"{run.asked} has stopped being the master during this run: run this again"
+
+
+def _present_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[str]:
+    master = environment["master"]
+    if master not in run.servers:
+        yield (
+            f"the master is {master}, which is not in group sso_servers: add it there (if you named a file with -i, name its folder), or make"
+            " another server the master with promote_master.yml -e sso_new_master=HOST"
+        )
+    elif run.must_be_master and master != run.asked:
+        yield f"the master has moved from {run.asked} to {master} during this run: run this again"
+    elif run.purpose != "site" and master in run.silent:
+        yield (
+            f"{master} is the master and does not answer ({run.silent[master].strip() or 'no reason is known'}), so nothing was changed: bring it"
+            " back, or make another server the master (promote_master.yml -e sso_new_master=HOST), then run this again"
+        )
+    # If the master is part of the run and does not answer, the other hosts continue, and the end of site.yml names the master.
+    elif run.purpose == "site" and master not in run.play_hosts and (environment.get("master_confirmed_seconds") or 0) >= MAX_UNCONFIRMED_SECONDS:
+        yield (
+            f"the hosts of this run are configured, but the master {master} is not active. When it is back, or after promote_master.yml"
+            " -e sso_new_master=HOST, run site.yml to check that the hosts have the master secret"
+        )
+
+
+def _secret_errors(run: MasterRun, state: Fields) -> t.Iterator[str]:
+    if state["environment"]["current_key_id"] or _is_left_out(run, state["environment"]["master"]):
+        return
+    if run.purpose == "rotate":
+        yield "the environment has no master secret to rotate; run site.yml, which makes one"
+    elif unknown := [each["name"] for each in state["servers"] or () if each["name"] not in run.servers]:
+        yield (
+            f"no master secret was made, because it would be given to servers that the inventory does not name: {', '.join(unknown)}. If such a"
+            " server is yours, add it to the inventory. If not, find out who wrote the row, and remove it with `ssoctl servers remove NAME`"
+        )
+
+
+def _backup_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> t.Iterator[str]:
+    if backup.needs_shares and backup.own_recipients:
+        yield "sso_backup_shares and sso_backup_recipients are both set, but each recipient could open a backup alone; unset one"
+    recorded = (state["secret"] or {}).get("backup") or {}
+    # A new passphrase does not open the existing backups.
+    if recorded.get("protection") == "passphrase" and not (backup.recipients or backup.has_passphrase or backup.may_replace_passphrase):
+        yield (
+            f"environment {run.environment} has a backup with a passphrase ({recorded['place']}), and the file with that passphrase,"
+            f" {backup.passphrase_file}, is not on this control node: put it back (or name it in sso_backup_passphrase_file). If it is lost,"
+            " make a new one, and a new backup with it: backup_secret.yml -e sso_backup_new_passphrase=true"
+        )
