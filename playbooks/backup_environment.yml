@@ -3,20 +3,19 @@
 # Writes a dump of the SSO database and a matching backup of the master secret to this control node. Fails if the values in the dump cannot
 # be decrypted with the backup.
 - name: Refuse a run without the SSO database or without a server
-  hosts: sso_servers:sso_database
+  hosts: "{{ 'sso_servers:sso_database' if 'sso_database' in groups else 'sso_servers' }}"
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
   tasks:
     - name: Refuse a run without the SSO database or without a server
-      ansible.builtin.assert:
-        that:
-          - ansible_play_hosts_all | intersect(groups['sso_servers']) | length > 0
-          - not groups['sso_database'] | default([]) or ansible_play_hosts_all | intersect(groups['sso_database']) | length > 0
-        fail_msg: >-
+      holdfast.sso.refuse:
+        reasons: >-
           nothing was backed up: --limit leaves out the SSO database or all servers, and a backup of the environment needs both. Run this without
           --limit
-        quiet: true
+      when: >-
+        ansible_play_hosts_all | intersect(groups['sso_servers']) | length == 0
+        or (groups['sso_database'] | default([]) | length > 0 and ansible_play_hosts_all | intersect(groups['sso_database']) | length == 0)
       run_once: true
 
 - name: Refuse a control node without the environment's files

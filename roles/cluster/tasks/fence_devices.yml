@@ -13,10 +13,8 @@
   no_log: true
 
 - name: Refuse a member that cannot be powered off
-  ansible.builtin.assert:
-    that: _sso_faults | length == 0
-    fail_msg: "{{ _sso_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_faults }}"
   run_once: true
   vars:
     _sso_faults: "{{ lookup('ansible.builtin.template', 'fence_faults.j2') | default('', true) | split('\n') | map('trim') | select | list }}"

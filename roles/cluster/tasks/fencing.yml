@@ -24,9 +24,7 @@
   when: not ansible_check_mode
 
 - name: Refuse to continue without fencing
-  ansible.builtin.assert:
-    that: _sso_faults | length == 0
-    fail_msg: "{{ _sso_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_faults }}"
   vars: *fencing
   when: not ansible_check_mode

@@ -38,10 +38,8 @@
   changed_when: false
 
 - name: Refuse a fence agent that no package contains
-  ansible.builtin.assert:
-    that: _sso_absent_programs | length == 0
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ _sso_absent_programs | join(', ') }} is not on {{ inventory_hostname }} after {{ _sso_cluster_packages | join(', ') }} were installed:
       correct sso_fence_agent, or name the package that has it in sso_fence_packages
-    quiet: true
-  when: not ansible_check_mode
+  when: not ansible_check_mode and _sso_absent_programs | length > 0

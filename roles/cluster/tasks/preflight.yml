@@ -22,10 +22,8 @@
   changed_when: false
 
 - name: Refuse what cannot work, and list every reason
-  ansible.builtin.assert:
-    that: _sso_faults | length == 0
-    fail_msg: "{{ _sso_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_faults }}"
   run_once: true
   vars:
     _sso_faults: "{{ lookup('ansible.builtin.template', 'faults.j2') | default('', true) | split('\n') | map('trim') | select | list }}"

@@ -30,9 +30,8 @@
   failed_when: false  # the next task reports this, with an explanation
 
 - name: Refuse to continue without the quorum device's vote
-  ansible.builtin.assert:
-    that: __sso_vote.stdout is search('State:\\s+Connected')
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ inventory_hostname }} is not connected to the quorum device {{ _sso_quorum_devices[0] }} ({{ _sso_quorum_device_address }}, TCP port 5403):
       see corosync-qdevice-tool -sv there, and that the entry point quorum_device of this role has run
-    quiet: true
+  when: __sso_vote.stdout is not search('State:\\s+Connected')

@@ -71,10 +71,8 @@
   when: not (ansible_check_mode and __sso_running.stdout != '')
 
 - name: Refuse a cluster that is not complete
-  ansible.builtin.assert:
-    that: _sso_faults | length == 0
-    fail_msg: "{{ _sso_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_faults }}"
   vars: *formed
   when: __sso_formed is not skipped
 

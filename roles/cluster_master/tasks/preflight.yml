@@ -8,10 +8,8 @@
   failed_when: __sso_cluster.rc | default(2) != 0 and not ansible_check_mode
 
 - name: Refuse a cluster that cannot manage the master, and list every reason
-  ansible.builtin.assert:
-    that: _sso_refusals | length == 0
-    fail_msg: "{{ _sso_refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_refusals }}"
   vars:
     _sso_refusals: >-
       {{ [{'holds': sso_cluster_address | default('', true) is match('^([0-9a-fA-F.:]+/[0-9]+)?$'),

@@ -30,12 +30,13 @@
   when: __sso_looked is failed
 
 - name: Refuse to continue without a master
-  ansible.builtin.assert:
-    that: __sso_looked is not failed
-    fail_msg: >-
+  holdfast.sso.refuse:
+    heading: >-
       the cluster has made none of its members the master within {{ sso_cluster_promotion_timeout | int }} s. See crm_mon --one-shot and
-      journalctl -u pacemaker. The members say: {{ _sso_reasons | join('; ') }}
-    quiet: true
+      journalctl -u pacemaker. The reasons are what the members say
+    reasons: "{{ _sso_reasons }}"
+  run_once: true
+  when: __sso_looked is failed
   vars:
     _sso_reasons: >-
       {%- set reasons = [] -%}

@@ -1,9 +1,7 @@
 ---
 - name: Refuse what cannot work
-  ansible.builtin.assert:
-    that: _sso_database_faults | length == 0
-    fail_msg: "{{ _sso_database_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_database_faults }}"
   vars:
     _sso_database_faults: "{{ _sso_checks | rejectattr('holds') | map(attribute='else') | list }}"
     _sso_checks:

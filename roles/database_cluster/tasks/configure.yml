@@ -44,15 +44,8 @@
   failed_when: false  # the next task reports this, with an explanation
 
 - name: Refuse a member whose name cannot be looked up
-  ansible.builtin.assert:
-    that: item is skipped or item.rc == 0
-    fail_msg: >-
-      {{ inventory_hostname }} does not know the address of {{ _sso_member_addresses[item.item] }}: set sso_database_member_address of
-      {{ item.item }} to its address, or make sure that {{ inventory_hostname }} can resolve the name (getent ahosts {{ _sso_member_addresses[item.item] }})
-    quiet: true
-  loop: "{{ __sso_resolved.results }}"
-  loop_control:
-    label: "{{ item.item }}"
+  holdfast.sso.refuse:
+    reasons: "{{ lookup('ansible.builtin.template', 'unresolved.j2') | default('', true) | split('\n') }}"
 
 # Allow only the other members, by their own addresses. A primary must not replicate from itself through the floating address.
 - name: Let the other members replicate by certificate, and refuse all others

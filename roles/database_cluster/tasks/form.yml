@@ -1,12 +1,12 @@
 ---
 # This happens before Pacemaker manages the database. Each step also works after an interrupted run.
 - name: Refuse to choose between hosts with databases
-  ansible.builtin.assert:
-    that: _sso_database_origins | selectattr(0, 'equalto', 0) | length <= 1
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ _sso_database_origins | selectattr(0, 'equalto', 0) | map('last') | join(' and ') }} each have databases, but the
       cluster can have only one set of data. Remove the data that nobody needs (pg_dropcluster, pg_createcluster), and run this again
-    quiet: true
+  run_once: true
+  when: _sso_database_origins | selectattr(0, 'equalto', 0) | length > 1
 
 - name: Disable the automatic start of PostgreSQL
   ansible.builtin.copy:

@@ -65,8 +65,8 @@
       changed_when: false
 
     - name: Report which member does not follow
-      ansible.builtin.fail:
-        msg: >-
+      holdfast.sso.refuse:
+        reasons: >-
           PostgreSQL on {{ inventory_hostname }} is neither primary nor follows it. Pacemaker says:
           {{ __sso_said.stdout_lines | select('search', 'sso-database') | map('trim') | join('; ') }}.
           See `journalctl -t sso-database -u pacemaker -u sso-database-clone` there

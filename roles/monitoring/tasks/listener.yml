@@ -1,10 +1,9 @@
 ---
 # A cluster replaces a lost master by itself. The listener must not interfere.
 - name: Refuse a topology in which the cluster promotes
-  ansible.builtin.assert:
-    that: sso_topology | default('standby_promotion') == 'standby_promotion'
-    fail_msg: "with sso_topology {{ sso_topology | default('') }} the cluster replaces a lost master by itself: no event listener is needed"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "with sso_topology {{ sso_topology | default('') }} the cluster replaces a lost master by itself: no event listener is needed"
+  when: sso_topology | default('standby_promotion') != 'standby_promotion'
 
 - name: Make the listener's directories
   ansible.builtin.file:

@@ -19,10 +19,21 @@
   timeout: 60
   register: __sso_monitoring_addresses
 
-- name: Refuse to monitor hosts at unknown addresses
-  ansible.builtin.assert:
-    that: _sso_monitoring_unknown | length == 0
-    fail_msg: >-
-      the addresses of these hosts come from facts that could not be read: {{ _sso_monitoring_unknown | join(', ') }}. Bring the hosts back, or write
-      their addresses into the inventory, then run this again
-    quiet: true
+- name: Refuse monitoring that cannot work, and list every reason
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_checks | rejectattr('holds') | map(attribute='else') | list }}"
+  vars:
+    _sso_checks:
+      - holds: "{{ not sso_monitoring_install | bool or __sso_configured_by_others.stdout == '' }}"
+        else: >-
+          {{ inventory_hostname }} has a Prometheus or Alertmanager that somebody has configured, and this role would replace that configuration: set
+          sso_monitoring_install to false, and include {{ sso_monitoring_directory }}/rules.yml and scrape.yml in it (docs/operations/monitoring.md).
+          Found there: {{ __sso_configured_by_others.stdout_lines | default([]) | map('trim') | join('; ') }}
+      - holds: "{{ sso_monitoring_install | bool or __sso_monitoring_user.rc == 0 }}"
+        else: >-
+          {{ inventory_hostname }} has no user {{ _sso_monitoring_user }}, which must read the key of its certificate: create the user there (useradd --system
+          --user-group {{ _sso_monitoring_user }}), and let your Prometheus run as this user, also in a container
+      - holds: "{{ _sso_monitoring_unknown | length == 0 }}"
+        else: >-
+          the addresses of these hosts come from facts that could not be read: {{ _sso_monitoring_unknown | join(', ') }}. Bring the hosts back, or write
+          their addresses into the inventory, then run this again

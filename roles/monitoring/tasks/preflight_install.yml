@@ -18,12 +18,3 @@
   check_mode: false
   changed_when: false
   failed_when: false  # it fails if it finds nothing
-
-- name: Refuse a host whose Prometheus somebody else has configured
-  ansible.builtin.assert:
-    that: __sso_configured_by_others.stdout == ''
-    fail_msg: >-
-      {{ inventory_hostname }} has a Prometheus or Alertmanager that somebody has configured, and this role would replace that configuration: set
-      sso_monitoring_install to false, and include {{ sso_monitoring_directory }}/rules.yml and scrape.yml in it (docs/operations/monitoring.md).
-      Found there: {{ __sso_configured_by_others.stdout_lines | map('trim') | join('; ') }}
-    quiet: true

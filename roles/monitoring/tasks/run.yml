@@ -25,12 +25,11 @@
 
 # amtool prints values in quotes. Remove them from the message, because they may be secret.
 - name: Refuse a receiver that Alertmanager does not accept
-  ansible.builtin.assert:
-    that: "'FAILED' not in __sso_monitoring_alertmanager.stdout | default('')"
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       Alertmanager does not accept sso_alertmanager_receiver: {{ __sso_monitoring_alertmanager.stdout | default('') | regex_replace('(?s)^.*?FAILED: ', '')
       | regex_replace('`[^`]*`|"[^"]*"', '********') | split | join(' ') }}. Write it as one of Alertmanager's receivers, without its name
-    quiet: true
+  when: "'FAILED' in __sso_monitoring_alertmanager.stdout | default('')"
 
 - name: Make the directories for additions to the units
   ansible.builtin.file:

@@ -30,12 +30,11 @@
   when: sso_snapshot != 'none'
 
 - name: Refuse a drill that has nothing to test
-  ansible.builtin.assert:
-    that: not _sso_drills_dump or (_sso_pair_directory != '' and _sso_secret != {})
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       there is no dump with its backup in {{ _sso_environment_backup_dir }} of this control node, or no backup of the master secret in
       {{ _sso_backup_dir }}: make both with backup_environment.yml{{ '. No snapshot can be tested: ' ~ _sso_choice.reason if _sso_choice.reason else '' }}
-    quiet: true
+  when: _sso_drills_dump and (_sso_pair_directory == '' or _sso_secret == {})
 
 - name: Make the directory for reports on the control node
   ansible.builtin.file:
@@ -72,7 +71,6 @@
     _sso_table: "{{ lookup('ansible.builtin.template', 'drill.txt.j2') }}"
 
 - name: Fail if the environment could not be recovered
-  ansible.builtin.assert:
-    that: _sso_report.ok
-    fail_msg: "{{ ['RED: this environment could not be recovered from ' ~ _sso_drilled_files ~ ' (' ~ _sso_drill_report ~ '.txt)'] + _sso_report.faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: "RED: this environment could not be recovered from {{ _sso_drilled_files }} ({{ _sso_drill_report }}.txt)"
+    reasons: "{{ _sso_report.faults }}"

@@ -32,7 +32,6 @@
     _sso_choice: "{{ sso_snapshot | holdfast.sso.snapshot_choice(__sso_asked.results | default([]), __sso_listed.stdout | default(''), _sso_abouts) }}"
 
 - name: Refuse a snapshot that cannot be found
-  ansible.builtin.assert:
-    that: sso_snapshot == '' or _sso_choice.source != ''
-    fail_msg: "{{ sso_snapshot }} cannot be tested: {{ _sso_choice.reason }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ sso_snapshot }} cannot be tested: {{ _sso_choice.reason }}"
+  when: sso_snapshot != '' and _sso_choice.source == ''

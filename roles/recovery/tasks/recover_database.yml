@@ -94,13 +94,12 @@
       when: _sso_groups_needed | length > 0
 
     - name: Refuse the recovery if the new hosts lack groups
-      ansible.builtin.assert:
-        that: _sso_groups_missing | length == 0
-        fail_msg: >-
-          {{ ['the recovery was refused, and there is no environment yet: some groups that have rights do not exist on the new hosts']
-             + _sso_groups_missing
+      holdfast.sso.refuse:
+        heading: "the recovery was refused, and there is no environment yet: some groups that have rights do not exist on the new hosts"
+        reasons: >-
+          {{ _sso_groups_missing
              + ['create these groups on the hosts, or give them other names in sso_recover_principals ({"group:OLD": "group:NEW"}); then run this again'] }}
-        quiet: true
+      when: _sso_groups_missing | length > 0
       vars:
         <<: *needed
         _sso_groups_missing: >-

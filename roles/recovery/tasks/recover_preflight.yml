@@ -48,10 +48,9 @@
   when: sso_database_engine == 'postgresql' and inventory_hostname == _sso_recovered_place
 
 - name: Refuse a recovery that cannot work, and list every reason
-  ansible.builtin.assert:
-    that: _sso_recovery_refusals | length == 0
-    fail_msg: "{{ ['the recovery was refused, and nothing was changed'] + _sso_recovery_refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: the recovery was refused, and nothing was changed
+    reasons: "{{ _sso_recovery_refusals }}"
   run_once: true
 
 - name: Unpack the snapshot, unless this run continues a recovery

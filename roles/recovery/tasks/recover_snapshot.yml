@@ -18,12 +18,14 @@
         _sso_kept_in: "{{ '' if ansible_check_mode else _sso_unpacked_dir }}"
 
     - name: Refuse a snapshot that cannot be recovered
-      ansible.builtin.assert:
-        that: _sso_faults | length == 0
-        fail_msg: "{{ ['the recovery was refused, and nothing was changed'] + _sso_faults }}"
-        success_msg: "recovering from {{ _sso_source }}, which has the data of {{ _sso_fetched.taken_at | default('') }}"
+      holdfast.sso.refuse:
+        heading: the recovery was refused, and nothing was changed
+        reasons: "{{ _sso_recover_snapshot | holdfast.sso.snapshot_faults('sso_recover_snapshot', __sso_snapshot_fetch, _sso_proof) }}"
+
+    - name: Show which snapshot is recovered
+      ansible.builtin.debug:
+        msg: "recovering from {{ _sso_source }}, which has the data of {{ _sso_fetched.taken_at | default('') }}"
       vars:
-        _sso_faults: "{{ _sso_recover_snapshot | holdfast.sso.snapshot_faults('sso_recover_snapshot', __sso_snapshot_fetch, _sso_proof) }}"
         _sso_source: "{{ _sso_recover_snapshot if _sso_recover_snapshot | holdfast.sso.full_path is file else _sso_fetched.source | default('') }}"
 
 - name: Read the files

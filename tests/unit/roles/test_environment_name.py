@@ -15,6 +15,6 @@ ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 NAME_IN_FILE_NAME = re.compile(r"/[\w-]*\{\{ sso_environment \}\}")
 
 
-@pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/*.yml"), *ROLES.glob("*/vars/*.yml")]), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
+@pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/**/*.yml"), *ROLES.glob("*/vars/*.yml")]), ids=lambda path: str(path.relative_to(ROLES)))
 def test_no_file_is_named_after_an_environment_with_a_slash(path: pathlib.Path) -> None:
     assert NAME_IN_FILE_NAME.findall(path.read_text(encoding="utf-8")) == []

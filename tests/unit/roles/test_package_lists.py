@@ -28,7 +28,7 @@ MESSAGES = {
 
 def installations() -> t.Iterator[tuple[dict[str, t.Any], dict[str, t.Any]]]:
     """Each task that installs packages, and the next one, which does so with new lists."""
-    for path in sorted(ROLES.glob("*/tasks/*.yml")):
+    for path in sorted(ROLES.glob("*/tasks/**/*.yml")):
         tasks = yaml.safe_load(path.read_text(encoding="utf-8")) or []
         yield from ((task, after) for task, after in itertools.pairwise(tasks) if "ansible.builtin.apt" in task)
 

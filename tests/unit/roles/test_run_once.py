@@ -18,7 +18,7 @@ import yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # These actions run only on the control node.
-LOCAL = {"assert", "debug", "fail", "include_role", "include_tasks", "import_role", "import_tasks", "meta", "set_fact"}
+LOCAL = {"assert", "debug", "fail", "include_role", "include_tasks", "import_role", "import_tasks", "meta", "refuse", "set_fact"}
 LOCAL |= {path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if "(ControlNodeAction)" in path.read_text(encoding="utf-8")}
 
 
@@ -33,6 +33,6 @@ def remote_tasks_that_run_once(tasks: list[dict[str, t.Any]], once: bool = False
             yield task["name"]
 
 
-@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/*.yml")), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
+@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/**/*.yml")), ids=lambda path: str(path.relative_to(ROLES)))
 def test_remote_tasks_with_run_once_also_have_delegate_to(path: pathlib.Path) -> None:
     assert list(remote_tasks_that_run_once(yaml.safe_load(path.read_text(encoding="utf-8")) or [])) == []

@@ -16,7 +16,7 @@ import re
 import pytest
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
-FILES = sorted([*ROLES.glob("*/tasks/*.yml"), *ROLES.glob("*/templates/*")])
+FILES = sorted([*ROLES.glob("*/tasks/**/*.yml"), *ROLES.glob("*/templates/*")])
 # A loop of Ansible, or a loop of Jinja in a template or a block.
 LOOP = re.compile(r"(?:^\s*loop:|\{%-? for \w+(?:, \w+)* in)(.*)$", re.MULTILINE)
 UNORDERED = re.compile(r"\| (?:difference|intersect|union)\(")

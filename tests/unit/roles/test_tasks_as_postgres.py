@@ -34,7 +34,7 @@ def tasks_as_postgres(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.A
             yield from tasks_as_postgres(task.get(part, []))
 
 
-@pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/*.yml"), *ROLES.glob("*/handlers/*.yml")]), ids=lambda path: "/".join(path.parts[-3:]))
+@pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/**/*.yml"), *ROLES.glob("*/handlers/*.yml")]), ids=lambda path: "/".join(path.parts[-3:]))
 def test_a_task_as_postgres_ignores_the_variables_of_the_host(path: pathlib.Path) -> None:
     tasks = tasks_as_postgres(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
     assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []

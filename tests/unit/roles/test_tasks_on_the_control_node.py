@@ -28,13 +28,13 @@ def tasks_on_localhost(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.
             yield from tasks_on_localhost(task.get(part, []))
 
 
-@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/*.yml")), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
+@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/**/*.yml")), ids=lambda path: str(path.relative_to(ROLES)))
 def test_a_task_on_the_control_node_ignores_the_variables_of_the_hosts(path: pathlib.Path) -> None:
     tasks = tasks_on_localhost(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
     assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []
 
 
-@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/*.yml")), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
+@pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/**/*.yml")), ids=lambda path: str(path.relative_to(ROLES)))
 def test_the_control_node_needs_no_program_of_linux(path: pathlib.Path) -> None:
     """Many control nodes run macOS, whose mv has other options, and which has no /proc. So a command on the control node must be Python or the user's own
     program.

@@ -35,13 +35,13 @@ def test_a_prometheus_of_others_is_refused(tmp_path: pathlib.Path) -> None:
                 (tmp_path / name / file).parent.mkdir(parents=True, exist_ok=True)
                 (tmp_path / name / file).touch()
         (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
-        include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "preflight_install"}}
+        include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "preflight"}}
         (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [include]}]))
         unit = {"dropin": f"{tmp_path}/{{{{ inventory_hostname }}}}/it.service.d/holdfast.conf", "port": "{{ port }}"}
-        variables = {"_sso_monitoring_units": {"holdfast-test": unit}, "sso_monitoring_listen": "127.0.0.1"}
+        variables = {"_sso_monitoring_units": {"holdfast-test": unit}, "sso_monitoring_listen": "127.0.0.1", "_sso_monitoring_unknown": []}
         variables |= {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
         command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables)]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     wanted = {name: f"{tmp_path}/{name}/{found}" for name, (_files, found) in HOSTS.items() if found} | {"container": f"port {taken} is in use"}
-    refused = re.findall(r'fatal: \[(\w+)\].*set sso_monitoring_install to false.*Found there: (.*?)"', done.stdout)
+    refused = re.findall(r'fatal: \[(\w+)\].*\n(?: .*\n)*? .*set sso_monitoring_install to false.*Found there: (.*?)"', done.stdout)
     assert dict(refused) == wanted, done.stdout

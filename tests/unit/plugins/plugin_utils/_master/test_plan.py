@@ -10,7 +10,13 @@ import dataclasses
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import BackupSettings, MasterRun, master_errors, plan_master, server_to_ask
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
+    BackupSettings,
+    MasterRun,
+    master_errors,
+    plan_master,
+    server_to_ask,
+)
 
 HOSTS = ["m1", "m2", "s1"]
 RUN = MasterRun("site", "production", asked="m1", servers=HOSTS, play_hosts=HOSTS, remaining_hosts=HOSTS, first_master="m1")
