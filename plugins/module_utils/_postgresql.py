@@ -23,6 +23,7 @@ ROLE_VARIABLE_BY_PG_SETTING = {
     "listen_addresses": "sso_database_listen",
     "max_connections": "sso_database_max_connections",
 }
+POSTGRES_REFUSAL = "this PostgreSQL cannot hold the SSO database as it is"
 SEPARATE_PG_CLUSTER_HINT = "make a PostgreSQL cluster of its own for the SSO database (pg_createcluster), and name it in sso_database_cluster"
 
 

@@ -6,6 +6,7 @@
     owner: root
     group: postgres
     mode: "0750"
+  when: not __sso_database_state.has_tls_directory
 
 - name: Give PostgreSQL a certificate
   ansible.builtin.include_role:

@@ -6,14 +6,15 @@
     name: holdfast.sso.server
     tasks_from: groups
 
-- name: Find the PostgreSQL cluster
-  ansible.builtin.import_tasks: find.yml
+- name: Check what this host has
+  ansible.builtin.import_tasks: gather_state.yml
 
 - name: Give PostgreSQL a certificate
   ansible.builtin.import_tasks: certificate.yml
 
 - name: Let the SSO servers log in
-  ansible.builtin.import_tasks: access.yml
+  ansible.builtin.include_tasks: access.yml
+  when: _sso_database_outdated | length > 0
 
 - name: Apply the new settings
   ansible.builtin.meta: flush_handlers

@@ -6,19 +6,29 @@
   ansible.builtin.import_tasks: install.yml
 
 - name: Give PostgreSQL a certificate, its settings and the SSO database
-  when: __sso_clusters.stdout_lines | default([]) | length > 0
+  # In check mode on a clean host, PostgreSQL is not installed yet.
+  when: __sso_database_state.cluster is not none
   block:
-    - name: Find the PostgreSQL cluster
-      ansible.builtin.import_tasks: cluster.yml
-
     - name: Give PostgreSQL a certificate
       ansible.builtin.import_tasks: certificate.yml
 
     - name: Configure PostgreSQL
-      ansible.builtin.import_tasks: configure.yml
+      ansible.builtin.include_tasks: configure.yml
+      when: _sso_database_outdated | length > 0
 
-    - name: Run PostgreSQL
-      ansible.builtin.import_tasks: run.yml
+    - name: Start PostgreSQL
+      ansible.builtin.systemd_service:
+        name: "{{ _sso_database_service }}"
+        state: started
+      when: not __sso_database_state.running
+      notify: Check and reload PostgreSQL
+
+    - name: Apply the settings
+      ansible.builtin.meta: flush_handlers
 
     - name: Make the SSO database
-      ansible.builtin.import_tasks: sso_database.yml
+      ansible.builtin.include_tasks: sso_database.yml
+      when:
+        - not __sso_database_state.has_database
+        # Check mode has not started PostgreSQL, and has not installed the package with which Ansible connects to it.
+        - not ansible_check_mode or (__sso_database_state.running and not __sso_database_state.missing_packages)

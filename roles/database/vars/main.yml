@@ -5,11 +5,11 @@ _sso_database_map: sso
 # The role database_cluster uses the tasks of this role. It sets this to true, because Pacemaker then runs PostgreSQL.
 _sso_database_is_member: false
 _sso_database_packages: [postgresql, python3-psycopg2, python3-cryptography]
-_sso_database_missing: "{{ (_sso_database_packages + ['sudo']) | difference(__sso_installed.stdout_lines) }}"
 _sso_database_tls: /etc/postgresql/tls
 # All servers of the inventory, except the one that remove_server.yml is removing.
 _sso_server_names: "{{ groups['sso_servers'] | default([]) | difference([sso_removed_server | default('', true)]) | sort }}"
-# tasks/cluster.yml sets _sso_cluster: the version, name, data directory and present port of the PostgreSQL cluster.
+# The version, name, data directory and present port of the PostgreSQL cluster.
+_sso_cluster: "{{ ['version', 'name', 'data_directory', 'port'] | map('extract', __sso_database_state.cluster) | list }}"
 _sso_database_configuration: "/etc/postgresql/{{ _sso_cluster[0] }}/{{ _sso_cluster[1] }}"
 _sso_database_binaries: "/usr/lib/postgresql/{{ _sso_cluster[0] }}/bin"
 _sso_database_service: "postgresql@{{ _sso_cluster[0] }}-{{ _sso_cluster[1] }}.service"
@@ -23,10 +23,21 @@ _sso_database_settings:
   ssl_key_file: "{{ _sso_database_tls }}/server.key"
   ssl_ca_file: "{{ _sso_database_tls }}/ca.pem"
   ssl_min_protocol_version: TLSv1.3
-# The files that PostgreSQL reads. They may be in other places than Debian's.
-_sso_database_files: "{{ __sso_database_look.in_force | default({}) }}"
-_sso_database_hba: "{{ _sso_database_files.hba_file | default(_sso_database_configuration ~ '/pg_hba.conf') }}"
-_sso_database_ident: "{{ _sso_database_files.ident_file | default(_sso_database_configuration ~ '/pg_ident.conf') }}"
+_sso_database_revoked_setting: |
+  # Written by holdfast.sso: the certificates of servers that were removed.
+  ssl_crl_file = '{{ _sso_database_tls }}/revoked.crl'
+_sso_database_ident_lines: |
+  {% for name in _sso_server_names %}
+  {{ _sso_database_map }} "{{ name }}" {{ _sso_database_role }}
+  {% endfor %}
+_sso_database_hba_lines: |
+  {% for address in sso_database_allow_from | holdfast.sso.as_list | holdfast.sso.client_addresses %}
+  hostssl {{ _sso_database }} {{ _sso_database_role }} {{ address }} cert map={{ _sso_database_map }}
+  {% endfor %}
+  host {{ _sso_database }} all all reject
+  host all {{ _sso_database_role }} all reject
+# The role pki knows whether there are revoked certificates, so this can be used only after tasks/certificate.yml.
+_sso_database_outdated: "{{ __sso_database_state.outdated | difference([] if _sso_crl_content else ['holdfast-revoked.conf']) }}"
 # Settings of the SSO database that ssod relies on. They override those of PostgreSQL as a whole.
 _sso_database_session:
   default_transaction_isolation: read committed
@@ -38,6 +49,6 @@ _sso_database_session:
   statement_timeout: "0"
   search_path: public
 # Empty if PostgreSQL's default locale fits a database in UTF-8.
-_sso_database_new_locale: "{{ '' if __sso_database_look.encoding | default('UTF8') in ['UTF8', 'SQL_ASCII'] else 'C.UTF-8' }}"
+_sso_database_new_locale: "{{ '' if __sso_database_state.encoding | default('UTF8') in ['UTF8', 'SQL_ASCII'] else 'C.UTF-8' }}"
 # The database keeps the locale that it was made with.
-_sso_database_locale: "{{ '' if _sso_database in __sso_database_look.databases | default([]) else _sso_database_new_locale }}"
+_sso_database_locale: "{{ '' if _sso_database in __sso_database_state.databases | default([]) else _sso_database_new_locale }}"

@@ -1,7 +1,7 @@
 ---
 # Does the same as tasks/certificates.yml of the role database, but on each member. A member that is down reads the files when it starts.
 - name: Check the present state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: gather_state.yml
 
 - name: Give PostgreSQL its certificate, and the list of servers that may log in
   ansible.builtin.include_role:

@@ -9,23 +9,22 @@
   ansible.builtin.import_tasks: preflight.yml
 
 - name: Check the present state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: gather_state.yml
 
 - name: Install PostgreSQL, PAF and our agent
-  ansible.builtin.import_tasks: install.yml
-
-- name: Configure PostgreSQL, form the cluster, and make the SSO database
-  when: __sso_clusters.stdout_lines | default([]) | length > 0
   # If one member fails, stop on all members.
   any_errors_fatal: true
   block:
-    - name: Find the PostgreSQL cluster
-      ansible.builtin.include_role:
-        name: holdfast.sso.database
-        tasks_from: cluster
+    - name: Install PostgreSQL, PAF and our agent
+      ansible.builtin.import_tasks: install.yml
 
+- name: Configure PostgreSQL, form the cluster, and make the SSO database
+  # In check mode on a clean host, PostgreSQL is not installed yet.
+  when: __sso_database_state.cluster is not none
+  any_errors_fatal: true
+  block:
     - name: Check which data is here
-      ansible.builtin.import_tasks: copy.yml
+      ansible.builtin.import_tasks: gather_data_state.yml
 
     - name: Give PostgreSQL a certificate that is also valid for the floating address
       ansible.builtin.include_role:

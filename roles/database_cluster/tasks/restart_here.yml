@@ -38,7 +38,7 @@
       changed_when: true
   always:
     - name: Make Pacemaker monitor this member again
-      ansible.builtin.include_tasks: look_after.yml
+      ansible.builtin.include_tasks: end_maintenance.yml
       when: inventory_hostname == _sso_restarting
 
 - name: Wait until this member is the primary or follows it again

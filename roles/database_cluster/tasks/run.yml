@@ -11,7 +11,7 @@
   ansible.builtin.meta: flush_handlers
 
 - name: Clean up after an interrupted run
-  ansible.builtin.include_tasks: look_after.yml
+  ansible.builtin.include_tasks: end_maintenance.yml
   when: _sso_restart_mark in __sso_in_cib.stdout | default('') and not ansible_check_mode
 
 - name: Let Pacemaker run the database and its address
@@ -27,7 +27,7 @@
   when: not ansible_check_mode
   block:
     - name: Check which member is the primary, and which ones follow it
-      ansible.builtin.include_tasks: copy.yml
+      ansible.builtin.include_tasks: gather_data_state.yml
 
     - name: Restart the primary without moving it, if its settings become lower than those of the standbys
       when: _sso_database_lowered != ''
@@ -38,7 +38,7 @@
             _sso_restarting: "{{ _sso_database_lowered }}"
 
         - name: Check which members run with old settings now
-          ansible.builtin.include_tasks: copy.yml
+          ansible.builtin.include_tasks: gather_data_state.yml
 
     - name: Make Pacemaker retry what it has given up here
       ansible.builtin.command:

@@ -4,7 +4,7 @@
 - name: Find the PostgreSQL cluster
   ansible.builtin.include_role:
     name: holdfast.sso.database
-    tasks_from: find
+    tasks_from: gather_state
     public: true
   when: sso_database_engine == 'postgresql'
 

@@ -15,8 +15,6 @@ import typing as t
 
 import pytest
 import yaml
-from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar, trust_as_template
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 REQUIRED_VARIABLES = {"ansible_become_user": "postgres", "ansible_python_interpreter": "/usr/bin/python3"}
@@ -38,14 +36,3 @@ def tasks_as_postgres(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.A
 def test_a_task_as_postgres_ignores_the_variables_of_the_host(path: pathlib.Path) -> None:
     tasks = tasks_as_postgres(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
     assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []
-
-
-def test_a_host_without_sudo_gets_it_with_postgresql() -> None:
-    """Somebody who logs in as root needs sudo only to become postgres. If another package provides sudo, that package is not replaced."""
-    tasks = yaml.safe_load((ROLES / "database/tasks/install.yml").read_text(encoding="utf-8"))
-    installing = [task["ansible.builtin.apt"]["name"] for task in tasks if "ansible.builtin.apt" in task]
-    assert installing and set(installing) == {"{{ _sso_database_missing }}"}
-    variables = yaml.safe_load((ROLES / "database/vars/main.yml").read_text(encoding="utf-8"))
-    found = {"__sso_installed": {"stdout_lines": variables["_sso_database_packages"]}}
-    templar = Templar(loader=DataLoader(), variables={**found, **variables})
-    assert templar.template(trust_as_template(variables["_sso_database_missing"])) == ["sudo"]

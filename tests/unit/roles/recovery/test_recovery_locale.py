@@ -14,20 +14,21 @@ import sys
 import pytest
 
 ROLES = pathlib.Path(__file__).resolve().parents[4] / "roles"
+CLUSTER = {"version": "15", "name": "main", "data_directory": "/data", "port": "5432"}
 UTF8 = "CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF8'"
 
 
 @pytest.mark.slow
 def test_the_recovered_database_has_a_locale_that_fits_its_encoding(tmp_path: pathlib.Path) -> None:
     # Before this, the role database has made an empty database named sso.
-    hosts = {name: {"__sso_database_look": {"encoding": name, "databases": ["postgres", "sso"]}} for name in ("UTF8", "LATIN1")}
+    hosts = {name: {"__sso_database_state": {"cluster": CLUSTER, "encoding": name, "databases": ["postgres", "sso"]}} for name in ("UTF8", "LATIN1")}
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
     copy = {"ansible.builtin.copy": {"content": "{{ _sso_engines.postgresql.restore }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}
     play = {
         "hosts": "all",
         "connection": "local",
         "gather_facts": False,
-        "vars": {"ansible_python_interpreter": sys.executable, "_sso_cluster": ["15", "main", "/data", "5432"]},
+        "vars": {"ansible_python_interpreter": sys.executable},
         "vars_files": [str(ROLES / "database/vars/main.yml"), str(ROLES / "recovery/vars/main.yml")],
         "tasks": [copy],
     }

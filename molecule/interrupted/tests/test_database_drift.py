@@ -1,0 +1,37 @@
+"""The role database skips what has nothing to do. It still finds what others have changed, predicts the repair, and makes it."""
+
+from __future__ import annotations
+
+import pytest
+from support.environment import Environment
+
+HOST = "all1"
+CONFIGURATION = "/etc/postgresql/*/main"
+PSQL = "cd / && runuser -u postgres -- psql --no-psqlrc --set ON_ERROR_STOP=1 --command"
+# Each row changes one file and one thing in the database, because one difference is enough to run all tasks of its kind.
+DRIFTS = {
+    "rules and privileges": {
+        "Let SSO servers log in by certificate": f"sed -i '/^host sso all all reject$/d' {CONFIGURATION}/pg_hba.conf",
+        "Keep other roles of this PostgreSQL out": f"{PSQL} 'GRANT CONNECT ON DATABASE sso TO PUBLIC'",
+        "Make the directory for PostgreSQL's certificate": "chmod 0755 /etc/postgresql/tls",
+    },
+    "settings and rights": {
+        "Set TLS, the addresses to listen on": f"chmod 0666 {CONFIGURATION}/conf.d/holdfast.conf",
+        "Make the role that owns the SSO database": f"{PSQL} 'ALTER ROLE ssod CREATEDB'",
+    },
+}
+
+
+@pytest.mark.parametrize("drift", DRIFTS)
+def test_drift_is_predicted_and_repaired(drift: str, env: Environment) -> None:
+    for command in DRIFTS[drift].values():
+        env.ssh(HOST, command)
+    for arguments in (["--check"], []):
+        changes = "\n".join(env.run_playbook("site", *arguments).changes)
+        assert [task for task in DRIFTS[drift] if task not in changes] == []
+
+
+def test_a_complete_database_needs_few_tasks(env: Environment) -> None:
+    run = env.run_playbook("site")
+    assert run.changed == 0
+    assert run.output.count("TASK [holdfast.sso.database :") <= 9

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this module util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides which work of the role database is due on a host. It reads no file and sends no query."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+BLOCK_BEGIN, BLOCK_END = "# BEGIN holdfast.sso", "# END holdfast.sso"
+
+
+class PostgresCluster(t.NamedTuple):
+    """A line of pg_lsclusters."""
+
+    version: str
+    name: str
+    data_directory: str
+    port: str
+
+    @property
+    def label(self) -> str:
+        return f"{self.version}/{self.name}"
+
+
+def parse_clusters(listing: str) -> list[PostgresCluster]:
+    """The clusters in the output of `pg_lsclusters --no-header`."""
+    return [PostgresCluster(row[0], row[1], row[5], row[2]) for row in map(str.split, listing.splitlines())]
+
+
+def choose_cluster(clusters: t.Sequence[PostgresCluster], label: str) -> PostgresCluster | None:
+    """The cluster with this label. Without a label, it is the only cluster. None if there is no such cluster."""
+    matching = [each for each in clusters if label in ("", each.label)]
+    return matching[0] if len(matching) == 1 else None
+
+
+def cluster_choice_error(clusters: t.Sequence[PostgresCluster]) -> str:
+    """What to do if `choose_cluster` has found none."""
+    if not clusters:
+        return "this host has no PostgreSQL cluster: install PostgreSQL with site.yml, or make a cluster with pg_createcluster"
+    return f"this host has these PostgreSQL clusters: {', '.join(each.label for each in clusters)}. Set sso_database_cluster to the one for the SSO database"
+
+
+def missing_packages(wanted: t.Sequence[str], statuses: str, extended_states: str) -> list[str]:
+    """The packages that are not completely installed, or that `apt autoremove` could remove.
+
+    `statuses` has a line "NAME STATUS" for each package. `extended_states` is apt's file of that name.
+    """
+    automatic = re.findall(r"^Package: (\S+)\n(?:.+\n)*?Auto-Installed: 1$", extended_states, re.MULTILINE)
+    return [name for name in wanted if f"{name} installed" not in statuses.splitlines() or name in automatic]
+
+
+def has_block(text: str, block: str) -> bool:
+    """Whether the text has exactly these lines between our markers, as ansible.builtin.blockinfile writes them."""
+    lines = text.split("\n")
+    if lines.count(BLOCK_BEGIN) != 1 or lines.count(BLOCK_END) != 1:
+        return False
+    return lines[lines.index(BLOCK_BEGIN) + 1 : lines.index(BLOCK_END)] == block.splitlines()
+
+
+def is_database_complete(found: t.Mapping[str, t.Any], owner: str, session: t.Mapping[str, str]) -> bool:
+    """Whether the SSO database and its owner are as the role makes them. `found` has the rows of both, or None for a missing one."""
+    role, database = found["role"], found["database"]
+    if role is None or database is None:
+        return False
+    has_session = {f"{name}={value}" for name, value in session.items()} <= set(role["settings"] or [])
+    is_role_complete = role["may_log_in"] and not role["has_other_rights"] and has_session
+    return is_role_complete and (database["owner"], database["encoding"]) == (owner, "UTF8") and not database["is_public"]

@@ -1,0 +1,259 @@
+#!/usr/bin/python
+
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the state of a database host in one call, and returns which work of the role database is due."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+---
+module: database_state
+short_description: "Internal: find out what the host of the SSO database lacks"
+version_added: 0.2.0
+author:
+  - Holdfast maintainers (!UNKNOWN)
+description:
+  - Finds the PostgreSQL cluster, and compares the packages, the files, the running PostgreSQL and the SSO database with O(expected).
+  - The module changes nothing. The result is C(changed) if PostgreSQL does not use all its settings yet, so that the task can notify a handler.
+  - The task fails if it is not clear which cluster is meant, and for the reasons of M(holdfast.sso.database_settings).
+  - The roles C(database) and C(recovery) use this module, as root.
+options:
+  cluster:
+    description: The PostgreSQL cluster, as C(VERSION/NAME). If it is empty, the host must have exactly one.
+    type: str
+    default: ""
+  packages:
+    description: Packages that the caller installs if they are missing, together with C(sudo). If C(postgresql) is missing, the cluster may be too.
+    type: list
+    elements: str
+    default: []
+  expected:
+    description: What the role C(database) makes. Without this option, the module only finds the cluster.
+    type: dict
+    suboptions:
+      tls_directory:
+        description: The directory for PostgreSQL's certificate.
+        type: path
+        required: true
+      settings:
+        description: The settings in C(conf.d/holdfast.conf).
+        type: dict
+        required: true
+      files:
+        description: The content of files in C(conf.d), by their names.
+        type: dict
+        required: true
+      blocks:
+        description: Our lines in the files C(hba_file) and C(ident_file), by these names.
+        type: dict
+        required: true
+      database:
+        description: Name of the SSO database.
+        type: str
+        required: true
+      owner:
+        description: The role that owns the SSO database.
+        type: str
+        required: true
+      session:
+        description: The settings of that role.
+        type: dict
+        required: true
+attributes:
+  check_mode:
+    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
+    support: full
+  diff_mode:
+    description: Shows what changed in diff mode.
+    support: none
+  idempotent:
+    description: A second run with the same options changes nothing.
+    support: full
+"""
+
+EXAMPLES = r"""
+- name: Find the PostgreSQL cluster
+  holdfast.sso.database_state:
+    cluster: 17/main
+  become: true
+"""
+
+RETURN = r"""
+missing_packages:
+  description: The packages to install.
+  returned: success
+  type: list
+  elements: str
+cluster:
+  description: The C(version), C(name), C(data_directory) and C(port) of the cluster. V(none) if it does not exist yet.
+  returned: success
+  type: dict
+running:
+  description: Whether PostgreSQL runs and accepts connections.
+  returned: with O(expected), if the cluster exists
+  type: bool
+has_tls_directory:
+  description: Whether the directory for the certificate exists, with the right owner and mode.
+  returned: with O(expected), if the cluster exists
+  type: bool
+paths:
+  description: Where C(hba_file) and C(ident_file) are.
+  returned: with O(expected), if the cluster exists
+  type: dict
+outdated:
+  description: The names in O(expected.files) and O(expected.blocks) that differ on the host.
+  returned: with O(expected), if the cluster exists
+  type: list
+  elements: str
+has_database:
+  description: Whether PostgreSQL runs, and has the SSO database and its owner with the right privileges and settings.
+  returned: with O(expected), if the cluster exists
+  type: bool
+encoding:
+  description: The default encoding of a new database.
+  returned: with O(expected), if PostgreSQL runs
+  type: str
+databases:
+  description: The databases of this PostgreSQL.
+  returned: with O(expected), if PostgreSQL runs
+  type: list
+  elements: str
+refusals:
+  description: Every reason for a refusal.
+  returned: when something is refused
+  type: list
+  elements: str
+"""
+
+import json
+import os
+import pathlib
+import stat
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import (
+    PostgresCluster,
+    choose_cluster,
+    cluster_choice_error,
+    has_block,
+    is_database_complete,
+    missing_packages,
+    parse_clusters,
+)
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
+    POSTGRES_REFUSAL,
+    DesiredPostgresSettings,
+    files_needing_reload,
+    postgres_settings_errors,
+    postgres_settings_warnings,
+    settings_needing_restart,
+)
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_server import PostgreSQL, read_postgres_state
+
+SPEC: dict[str, t.Any] = {
+    "cluster": {"type": "str", "default": ""},
+    "packages": {"type": "list", "elements": "str", "default": []},
+    "expected": {
+        "type": "dict",
+        "options": {
+            "tls_directory": {"type": "path", "required": True},
+            "settings": {"type": "dict", "required": True},
+            "files": {"type": "dict", "required": True},
+            "blocks": {"type": "dict", "required": True},
+            "database": {"type": "str", "required": True},
+            "owner": {"type": "str", "required": True},
+            "session": {"type": "dict", "required": True},
+        },
+    },
+}
+SSO_DATABASE_QUERY = """SELECT json_build_object(
+  'role', (SELECT json_build_object('may_log_in', rolcanlogin, 'settings', rolconfig,
+             'has_other_rights', rolsuper OR rolcreatedb OR rolcreaterole OR rolreplication OR rolbypassrls)
+           FROM pg_roles WHERE rolname = '%(owner)s'),
+  'database', (SELECT json_build_object('owner', pg_get_userbyid(datdba), 'encoding', pg_encoding_to_char(encoding),
+                 'is_public', has_database_privilege('public', oid, 'CREATE, CONNECT, TEMPORARY'))
+               FROM pg_database WHERE datname = '%(database)s'))"""
+
+
+def _read_text(path: str) -> str:
+    """A missing file is empty. Other people's comments may be in any encoding."""
+    return pathlib.Path(path).read_bytes().decode(errors="replace") if os.path.isfile(path) else ""
+
+
+def _has_permissions(path: str, owner: str, group: str, mode: int) -> bool:
+    found = pathlib.Path(path)
+    try:
+        return (found.owner(), found.group(), stat.S_IMODE(found.stat().st_mode)) == (owner, group, mode)
+    except (FileNotFoundError, KeyError):  # KeyError: the owner or the group has no name
+        return False
+
+
+def find_missing_packages(module: AnsibleModule, packages: list[str]) -> list[str]:
+    """This does not ask apt, which first reads all package lists."""
+    if not packages:
+        return []
+    statuses = module.run_command(["dpkg-query", "--show", "--showformat=${Package} ${db:Status-Status}\n", *packages], expand_user_and_vars=False)[1]
+    # Ansible needs sudo to become postgres, even as root. Look for the program, because several packages contain it.
+    sudo = [] if module.get_bin_path("sudo") else ["sudo"]
+    return missing_packages(packages, statuses, _read_text("/var/lib/apt/extended_states")) + sudo
+
+
+def list_clusters(module: AnsibleModule) -> list[PostgresCluster]:
+    program = module.get_bin_path("pg_lsclusters")
+    return parse_clusters(module.run_command([program, "--no-header"], check_rc=True)[1]) if program else []
+
+
+def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, expected: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Look at what is running, not at what this run has changed. After an interrupted run, PostgreSQL may not have read its files yet."""
+    desired = DesiredPostgresSettings({name: str(value) for name, value in expected["settings"].items()}, file, expected["database"])
+    state, row = read_postgres_state(postgresql, desired)
+    if errors := postgres_settings_errors(state, desired):
+        module.fail_json(msg=POSTGRES_REFUSAL, refusals=errors)
+    for warning in postgres_settings_warnings(state, desired):
+        module.warn(warning)
+    return {
+        "changed": bool(files_needing_reload(state) or settings_needing_restart(state, desired)),
+        "running": True,
+        "paths": {name: state.effective[name] for name in ("hba_file", "ident_file")},
+        "has_database": is_database_complete(json.loads(postgresql.query(SSO_DATABASE_QUERY % expected)), expected["owner"], expected["session"]),
+        "encoding": row["encoding"],
+        "databases": sorted(state.databases),
+    }
+
+
+def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: dict[str, t.Any]) -> dict[str, t.Any]:
+    directory = f"/etc/postgresql/{cluster.label}"
+    postgresql = PostgreSQL(module, cluster.data_directory, f"/usr/lib/postgresql/{cluster.version}/bin")
+    result: dict[str, t.Any]
+    if postgresql.is_running(must_answer=False):
+        result = compare_server(module, postgresql, f"{directory}/conf.d/holdfast.conf", expected)
+    else:
+        result = {"running": False, "has_database": False, "paths": {"hba_file": f"{directory}/pg_hba.conf", "ident_file": f"{directory}/pg_ident.conf"}}
+    outdated = [name for name, block in expected["blocks"].items() if not has_block(_read_text(result["paths"][name]), block)]
+    for name, content in expected["files"].items():
+        path = f"{directory}/conf.d/{name}"
+        if _read_text(path) != content or not _has_permissions(path, "postgres", "postgres", 0o644):
+            outdated.append(name)
+    return {**result, "outdated": outdated, "has_tls_directory": _has_permissions(expected["tls_directory"], "root", "postgres", 0o750)}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    missing = find_missing_packages(module, module.params["packages"])
+    clusters = list_clusters(module)
+    cluster = choose_cluster(clusters, module.params["cluster"])
+    # The package postgresql may still make the cluster.
+    if cluster is None and "postgresql" not in missing:
+        module.fail_json(msg="refused", refusals=[cluster_choice_error(clusters)])
+    result = {"changed": False, "missing_packages": missing, "cluster": cluster._asdict() if cluster else None}
+    if cluster and module.params["expected"]:
+        result.update(compare_cluster(module, cluster, module.params["expected"]))
+    module.exit_json(**result)
+
+
+if __name__ == "__main__":
+    main()
