@@ -31,19 +31,21 @@
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
     - name: Continue without hosts that do not answer
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.server
         tasks_from: answering
+        public: false
 
     - name: Dump the SSO database
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.recovery
         tasks_from: dump
+        public: false
 
     - name: Find the host that answers and has the database
       ansible.builtin.group_by:
         key: _sso_dumped
-      when: inventory_hostname == _sso_dump_host
+      when: inventory_hostname == __sso_dump.host
       changed_when: false
 
 # Make the backup after the dump. A backup contains all keys that the master has, old ones too. So it can decrypt the dump even if the
@@ -59,14 +61,17 @@
     - name: Back up the master secret
       block:
         - name: Back up the master secret
-          ansible.builtin.include_role:
+          ansible.builtin.import_role:
             name: holdfast.sso.master
             tasks_from: backup
+            public: false
       rescue:
         - name: Keep no dump without a backup
-          ansible.builtin.include_role:
+          ansible.builtin.import_role:
             name: holdfast.sso.recovery
-            tasks_from: unpaired
+            tasks_from: discard_dump
+            public: false
+          run_once: true
 
 - name: Check that the backup opens the dump, and keep both
   hosts: "{{ sso_drill_host | default('_sso_dumped') }}"
@@ -78,10 +83,7 @@
     - name: Check whether the host allows pipelining
       holdfast.sso.server_info:
       failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
-
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python]
+      when: inventory_hostname not in groups['_sso_dumped']
 
     - name: Check that the backup opens the dump, and keep both
       ansible.builtin.include_role:

@@ -29,10 +29,6 @@
   vars:
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python]
-
     - name: Check that this environment could be recovered
       ansible.builtin.include_role:
         name: holdfast.sso.recovery

@@ -101,7 +101,7 @@
     - name: Read what was recovered
       ansible.builtin.include_role:
         name: holdfast.sso.recovery
-        tasks_from: recover_note
+        tasks_from: recover/read_note
       when: not ansible_check_mode
 
     - name: Run ssod

@@ -85,6 +85,10 @@ class ControlNodeFiles:
         """Writes a file that everybody may read."""
         _write_atomically(path, content, 0o644)
 
+    def write_private(self, path: str, content: bytes) -> None:
+        """Write a file that only its owner may read. It is never encrypted."""
+        _write_atomically(path, content, 0o600)
+
     def write_with_umask(self, path: str, content: bytes) -> None:
         """Write a file whose readers the user's umask decides."""
         umask = os.umask(0o077)

@@ -26,7 +26,7 @@
     _sso_snapshot_test: {}
 
 - name: Choose the snapshot
-  ansible.builtin.include_tasks: drill_choose.yml
+  ansible.builtin.include_tasks: drill/choose_snapshot.yml
   when: sso_snapshot != 'none'
 
 - name: Refuse a drill that has nothing to test
@@ -46,11 +46,11 @@
   vars: *control_node
 
 - name: Test the dump
-  ansible.builtin.include_tasks: drill_dump.yml
+  ansible.builtin.include_tasks: drill/dump.yml
   when: _sso_drills_dump
 
 - name: Test the snapshot
-  ansible.builtin.include_tasks: drill_snapshot.yml
+  ansible.builtin.include_tasks: drill/snapshot.yml
   when: _sso_choice.source != ''
 
 - name: Write the report, for programs and for people

@@ -1,25 +1,15 @@
 ---
 # Run this on the hosts of the SSO database. It makes one dump on the control node, and writes nothing to the database.
-- name: Refuse a database that others run
-  ansible.builtin.assert:
-    that: sso_database_engine != 'external'
-    fail_msg: >-
-      sso_database_engine is external: rely on snapshots (drill.yml tests them), or
-      ask the people who run the SSO database to dump it (pg_dump --format=custom). Then make a backup of the
-      master secret (backup_secret.yml), and keep both together
-    quiet: true
-
 - name: Find the PostgreSQL cluster
-  ansible.builtin.include_role:
-    name: holdfast.sso.database
-    tasks_from: gather_state
-    public: true
+  holdfast.sso.database_state:
+    cluster: "{{ sso_database_cluster | default('', true) }}"
+  register: __sso_dumped_postgresql
   when: sso_database_engine == 'postgresql'
 
 - name: Check whether this is the primary
   ansible.builtin.command:
-    argv: [runuser, -u, postgres, --, psql, --no-psqlrc, --tuples-only, --no-align, "--port={{ _sso_cluster[3] }}", --command,
-           "SELECT NOT pg_is_in_recovery()", "{{ _sso_database }}"]
+    argv: [runuser, -u, postgres, --, psql, --no-psqlrc, --tuples-only, --no-align, "--port={{ __sso_dumped_postgresql.cluster.port }}",
+           --command, "SELECT NOT pg_is_in_recovery()", "{{ _sso_database }}"]
     chdir: /
   register: __sso_primary
   check_mode: false
@@ -27,47 +17,17 @@
   failed_when: false  # a member of a database cluster may be down; a later task checks that there is a primary
   when: sso_database_engine == 'postgresql'
 
-- name: Record where and when the dump is made
-  ansible.builtin.set_fact:
-    _sso_dump_host: >-
-      {%- for name in ansible_play_hosts
-          if sso_database_engine == 'sqlite' or (hostvars[name].__sso_primary | default({})).stdout | default('') | trim == 't' -%}
-      {{ '' if not loop.first else name }}
-      {%- endfor -%}
-    _sso_dumped_at: "{{ now(utc=true, fmt='%Y-%m-%dT%H:%M:%SZ') }}"
+- name: Choose the host of the dump, and make a directory for the dump on the control node
+  holdfast.sso.environment_backup:
+    act: begin
+    directory: "{{ _sso_environment_backup_dir }}"
+    engine: "{{ sso_database_engine }}"
+    hosts: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__sso_primary'))) }}"
   run_once: true
-
-- name: Refuse to continue without a database
-  ansible.builtin.assert:
-    that: _sso_dump_host != ''
-    fail_msg: >-
-      no host of {{ ansible_play_hosts_all | join(', ') }} runs the SSO database as its primary: bring it back first.
-      {{ __sso_primary.stderr | default('') }}
-    quiet: true
-  run_once: true
-
-- name: Record the place of the dump on the control node
-  ansible.builtin.set_fact:
-    # The directory gets its final name, without `.part`, after a test has shown that the backup opens the dump.
-    _sso_pair_part: "{{ _sso_environment_backup_dir }}/{{ _sso_dumped_at | regex_replace('[-:]', '') }}.part"
-  run_once: true
-
-- name: Make the directory for it on the control node
-  ansible.builtin.file:
-    path: "{{ _sso_pair_part }}"
-    state: directory
-    mode: "0700"
-  delegate_to: localhost
-  run_once: true
-  vars: &control_node
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
-  changed_when: false
-  when: not ansible_check_mode
+  register: __sso_dump
 
 - name: Dump the SSO database, and copy the dump to the control node
-  when: inventory_hostname == _sso_dump_host and not ansible_check_mode
+  when: inventory_hostname == __sso_dump.host and not ansible_check_mode
   block:
     - name: Make a place for the dump
       # The directory belongs to the user who fetches the dump. If the fetch needed `become`, Ansible would read the whole dump into memory.
@@ -85,7 +45,7 @@
         umask 077
         cd /
         {% if sso_database_engine == 'postgresql' %}
-        runuser -u postgres -- pg_dump --format=custom --port={{ _sso_cluster[3] }} {{ _sso_database }} >"$place"/{{ _sso_dump_name }}
+        runuser -u postgres -- pg_dump --format=custom --port={{ __sso_dumped_postgresql.cluster.port }} {{ _sso_database }} >"$place"/{{ _sso_dump_name }}
         {% else %}
         copy=$(runuser -u {{ _sso_user }} -- mktemp --directory /var/tmp/holdfast-dump.XXXXXX)
         trap 'rm -rf "$copy"' EXIT
@@ -102,36 +62,12 @@
     - name: Copy it to the control node
       ansible.builtin.fetch:
         src: "{{ __sso_dump_place.path }}/{{ _sso_dump_name }}"
-        dest: "{{ _sso_pair_part }}/{{ _sso_dump_name }}"
+        dest: "{{ __sso_dump.directory }}/{{ _sso_dump_name }}"
         flat: true
       become: false
-
-    - name: Read the checksum of the copy
-      ansible.builtin.stat:
-        path: "{{ _sso_pair_part }}/{{ _sso_dump_name }}"
-        checksum_algorithm: sha256
-      delegate_to: localhost
-      vars: *control_node
-      register: __sso_dump_here
-
-    - name: Refuse a copy that differs from the dump
-      ansible.builtin.assert:
-        that: __sso_dump_here.stat.checksum == (__sso_dumped.stdout_lines | last).split()[0]
-        fail_msg: >-
-          {{ _sso_pair_part }}/{{ _sso_dump_name }} differs from the dump on {{ _sso_dump_host }}: run this again. If it happens again, check the
-          disks
-        quiet: true
   rescue:
-    - name: Remove an incomplete dump from the control node
-      ansible.builtin.file:
-        path: "{{ _sso_pair_part }}"
-        state: absent
-      delegate_to: localhost
-      vars: *control_node
-
-    - name: Report why there is no dump
-      ansible.builtin.fail:
-        msg: "{{ ansible_failed_result.msg }}"
+    - name: Keep no incomplete dump
+      ansible.builtin.import_tasks: discard_dump.yml
   always:
     - name: Remove the dump from the host
       ansible.builtin.file:

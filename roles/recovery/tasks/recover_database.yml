@@ -20,7 +20,7 @@
   when: "'recovered' not in __sso_recovered.stdout_lines"
   block:
     - name: Make sure that there is a suitable ssod
-      ansible.builtin.include_tasks: prover.yml
+      ansible.builtin.import_tasks: proof/prepare.yml
 
     - name: Copy the files to this host
       ansible.builtin.copy:
@@ -36,14 +36,6 @@
         label: "{{ item.dest }}"
       changed_when: false
       diff: false
-
-    - name: Make a directory in memory for what opens the backup
-      ansible.builtin.file:
-        path: "{{ _sso_credentials_on_host }}"
-        state: directory
-        owner: root
-        mode: "0700"
-      changed_when: false
 
     - name: Copy what opens the backup to the host, into memory
       holdfast.sso.secret_copy:
@@ -97,7 +89,7 @@
       holdfast.sso.refuse:
         heading: "the recovery was refused, and there is no environment yet: some groups that have rights do not exist on the new hosts"
         reasons: >-
-          {{ _sso_groups_missing
+          {{ _sso_groups_missing | list
              + ['create these groups on the hosts, or give them other names in sso_recover_principals ({"group:OLD": "group:NEW"}); then run this again'] }}
       when: _sso_groups_missing | length > 0
       vars:
@@ -139,4 +131,4 @@
       changed_when: true
   always:
     - name: Remove the scratch place and the keys
-      ansible.builtin.import_tasks: clean_up.yml
+      ansible.builtin.import_tasks: proof/clean_up.yml

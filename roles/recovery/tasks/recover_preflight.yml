@@ -1,7 +1,7 @@
 ---
 # Runs on all hosts of the new environment. It refuses a recovery that cannot work, and marks the hosts as belonging to this dump.
 - name: Read the files
-  ansible.builtin.import_tasks: read_dump.yml
+  ansible.builtin.import_tasks: recover/read_dump.yml
 
 # The mark records to which dump the data on a host belongs, so that an interrupted recovery can continue.
 - name: Check whether this host already has an environment
@@ -54,7 +54,7 @@
   run_once: true
 
 - name: Unpack the snapshot, unless this run continues a recovery
-  ansible.builtin.include_tasks: recover_snapshot.yml
+  ansible.builtin.include_tasks: recover/snapshot.yml
   when: _sso_recover_snapshot != '' and _sso_recover_sha256 not in _sso_holding.values() | flatten
 
 - name: Mark this host as belonging to this dump

@@ -6,6 +6,8 @@ _sso_state: /var/lib/ssod
 _sso_database: sso
 _sso_dump_name: "{{ 'database.dump' if sso_database_engine == 'postgresql' else 'database.sqlite' }}"
 _sso_environment_backup_dir: "{{ sso_environment_backup_dir | holdfast.sso.full_path }}"
+# The variables of the host that has made the dump. backup_environment.yml puts this host into the group _sso_dumped.
+_sso_dumped: "{{ hostvars[groups['_sso_dumped'] | default([inventory_hostname]) | first] }}"
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
 _sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
 
@@ -30,7 +32,8 @@ _sso_openers_next: >-
 
 # The backups of the master secret on the control node, newest last.
 _sso_secret_backups: "{{ _sso_abouts | holdfast.sso.secret_backups(query('ansible.builtin.file', *_sso_abouts)) }}"
-_sso_abouts: "{{ query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') }}"
+# fileglob warns about a directory that does not exist.
+_sso_abouts: "{{ query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') if _sso_backup_dir is directory else [] }}"
 
 # The process that opens a backup runs in its own unit, without network and swap. It has a scratch directory on disk. It gets the backup and
 # its passphrase or key as credentials of systemd.
@@ -76,7 +79,7 @@ _sso_newline: "\n"
 _sso_drill_report_dir: "{{ sso_drill_report_dir | default(_sso_environment_backup_dir ~ '/drills', true) | holdfast.sso.full_path }}"
 _sso_drill_report: "{{ _sso_drill_report_dir }}/{{ _sso_drilled_at | regex_replace('[-:]', '') }}"
 _sso_recoveries_dir: "{{ _sso_environment_backup_dir }}/recoveries"
-_sso_recoveries: "{{ query('ansible.builtin.fileglob', _sso_recoveries_dir ~ '/*.json') | sort }}"
+_sso_recoveries: "{{ query('ansible.builtin.fileglob', _sso_recoveries_dir ~ '/*.json') | sort if _sso_recoveries_dir is directory else [] }}"
 _sso_drill_proof: "{{ _sso_proof.proof | default(none) if not _sso_faults else none }}"
 _sso_drill_seconds: "{{ {'carry': _sso_carried_seconds | float} | combine(_sso_proof.seconds) if _sso_drill_proof else {} }}"
 # Without sso_snapshot, the drill tests the dump too. A snapshot is nearly always newer, so a drill of only the newer one would never test a dump.

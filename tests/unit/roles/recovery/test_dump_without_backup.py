@@ -24,10 +24,12 @@ def test_a_dump_without_a_backup_is_removed(tmp_path: pathlib.Path) -> None:
     dump.parent.mkdir()
     dump.touch()
     (tmp_path / "play.json").write_text(json.dumps([{**play, "become": False}]))
-    dumped = {"_sso_pair_part": str(dump.parent)}
+    dumped = {"__sso_dump": {"directory": str(dump.parent)}}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {}, "m2": {}}}, "_sso_dumped": {"hosts": {"db1": dumped}}}))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 2, done.stdout
     assert not dump.parent.exists(), done.stdout
-    assert "the master is lost" in done.stdout.partition("Report why there is no backup")[2]
+    failure, _banner, report = done.stdout.partition("Report that no dump was kept")
+    assert "the master is lost" in failure
+    assert "the master is lost" not in report and report.count("the failure above says why") == 1

@@ -1,33 +1,5 @@
 ---
 # Runs sso-prove on the dump or the snapshot in the scratch place, and writes the result to _sso_proof.
-- name: Copy the programs to the scratch place
-  ansible.builtin.copy:
-    src: "{{ item }}"
-    dest: "{{ _sso_scratch }}/{{ item }}"
-    owner: root
-    group: root
-    mode: "0755"
-  loop: [sso-prove, sso-dump-kind]
-  changed_when: false
-  diff: false
-
-- name: Create the only user of the scratch place
-  ansible.builtin.copy:
-    content: |
-      root:x:0:0:root:/root:/usr/sbin/nologin
-      proof:x:61000:61000::/:/usr/sbin/nologin
-    dest: "{{ _sso_scratch }}/passwd"
-    mode: "0644"
-  changed_when: false
-
-- name: Make a directory in memory for what opens the backup
-  ansible.builtin.file:
-    path: "{{ _sso_credentials_on_host }}"
-    state: directory
-    owner: root
-    mode: "0700"
-  changed_when: false
-
 - name: Copy what opens the backup to the host, into memory
   holdfast.sso.secret_copy:
     src: "{{ item.0 }}"

@@ -10,7 +10,7 @@
   check_mode: false
   block:
     - name: Open the snapshot in a scratch place
-      ansible.builtin.import_tasks: snapshot.yml
+      ansible.builtin.import_tasks: proof/snapshot.yml
       vars:
         _sso_opened_source: "{{ _sso_recover_snapshot }}"
         _sso_opened_environment: ""
@@ -29,4 +29,4 @@
         _sso_source: "{{ _sso_recover_snapshot if _sso_recover_snapshot | holdfast.sso.full_path is file else _sso_fetched.source | default('') }}"
 
 - name: Read the files
-  ansible.builtin.import_tasks: read_dump.yml
+  ansible.builtin.import_tasks: recover/read_dump.yml

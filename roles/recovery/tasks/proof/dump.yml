@@ -5,7 +5,7 @@
 - name: Prove it in a scratch place
   block:
     - name: Make sure that there is a suitable ssod
-      ansible.builtin.include_tasks: prover.yml
+      ansible.builtin.import_tasks: proof/prepare.yml
 
     - name: Copy the files to the scratch place
       ansible.builtin.copy:
@@ -23,7 +23,7 @@
       diff: false
 
     - name: Restore the dump and open it with the backup
-      ansible.builtin.import_tasks: sandbox.yml
+      ansible.builtin.import_tasks: proof/run.yml
   always:
     - name: Remove the scratch place and the keys
-      ansible.builtin.import_tasks: clean_up.yml
+      ansible.builtin.import_tasks: proof/clean_up.yml

@@ -38,7 +38,7 @@
       {{ faults }}
 
 - name: Prove that the newest backup opens the newest dump
-  ansible.builtin.include_tasks: prove.yml
+  ansible.builtin.include_tasks: proof/dump.yml
   vars:
     _sso_proved_engine: "{{ _sso_manifest.database.engine }}"
     _sso_proved_dump: "{{ _sso_pair_directory }}/{{ _sso_manifest.database.file }}"

@@ -10,15 +10,15 @@
     _sso_needs_rclone: "{{ not _sso_source_here.startswith('/') }}"
   block:
     - name: Make sure that there is a suitable ssod
-      ansible.builtin.include_tasks: prover.yml
+      ansible.builtin.import_tasks: proof/prepare.yml
 
-    - name: Make the directories for the snapshot and for credentials
+    - name: Make the directories for the snapshot
       ansible.builtin.file:
         path: "{{ item }}"
         state: directory
         owner: root
         mode: "0700"
-      loop: "{{ [_sso_credentials_on_host, _sso_scratch ~ '/given', _sso_scratch ~ '/fetched'] + ([_sso_scratch ~ '/unpacked'] if _sso_kept_in else []) }}"
+      loop: "{{ [_sso_scratch ~ '/given', _sso_scratch ~ '/fetched'] + ([_sso_scratch ~ '/unpacked'] if _sso_kept_in else []) }}"
       changed_when: false
 
     - name: Copy the snapshot to the scratch place
@@ -76,14 +76,14 @@
       when: _sso_fetched is falsy or _sso_openers_missing is truthy
 
     - name: Unpack the snapshot, and open its values
-      ansible.builtin.include_tasks: sandbox.yml
+      ansible.builtin.include_tasks: proof/run.yml
       when: _sso_fetched is truthy and not _sso_openers_missing
 
     - name: Keep its files on the control node
-      ansible.builtin.include_tasks: carry.yml
+      ansible.builtin.include_tasks: fetch_files.yml
       vars:
         _sso_carry: {host: "{{ inventory_hostname }}", from: "{{ _sso_scratch }}/unpacked", to: "{{ _sso_kept_in }}"}
       when: _sso_kept_in != '' and _sso_proof.proof is defined
   always:
     - name: Remove the scratch place and the keys
-      ansible.builtin.import_tasks: clean_up.yml
+      ansible.builtin.import_tasks: proof/clean_up.yml

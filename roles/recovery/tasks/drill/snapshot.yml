@@ -22,13 +22,13 @@
       when: _sso_choice.host != ''
 
     - name: Copy it to the control node
-      ansible.builtin.include_tasks: carry.yml
+      ansible.builtin.include_tasks: fetch_files.yml
       vars:
         _sso_carry: {host: "{{ _sso_choice.host }}", from: "{{ _sso_download }}", to: "{{ _sso_download_here }}"}
       when: _sso_downloaded is truthy
 
     - name: Open it in a scratch place
-      ansible.builtin.include_tasks: snapshot.yml
+      ansible.builtin.include_tasks: proof/snapshot.yml
       vars:
         _sso_opened_source: "{{ _sso_download_here ~ '/' ~ _sso_downloaded.file | basename if _sso_downloaded else _sso_choice.source }}"
         _sso_opened_environment: "{{ _sso_choice.environment_id }}"

@@ -1,0 +1,77 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Makes the directory of a dump on the control node, and completes it with the backup that opens the dump."""
+
+from __future__ import annotations
+
+import dataclasses
+import datetime
+import hashlib
+import json
+import os
+import pathlib
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import (
+    SECRET_FILE,
+    Pair,
+    choose_dump_host,
+    dump_errors,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+
+INCOMPLETE_SUFFIX = ".part"
+
+
+class ActionModule(ControlNodeAction):
+    REQUIRED_PACKAGES = ()
+    PATH_OPTIONS = ("directory",)
+    SPEC = {
+        "act": {"type": "str", "choices": ["begin", "keep"], "required": True},
+        "directory": {"type": "path", "required": True},
+        "engine": {"type": "str", "choices": ["sqlite", "postgresql", "external"], "required": True},
+        "hosts": {"type": "dict"},
+        "dump": {"type": "dict"},
+        "secret": {"type": "dict"},
+        "proof": {"type": "dict"},
+        "environment": {"type": "str"},
+        "rights_checked": {"type": "bool", "default": False},
+    }
+    SPEC_RULES = {"required_if": [("act", "begin", ("hosts",)), ("act", "keep", ("dump", "secret", "proof", "environment"))]}
+
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        try:
+            if options["act"] == "begin":
+                return self._begin(pathlib.Path(options["directory"]), options["engine"], options["hosts"])
+            return self._keep(Pair(**{field.name: options[field.name] for field in dataclasses.fields(Pair)}), files)
+        except OSError as error:
+            raise ControlNodeFileError(f"{error.filename or options['directory']} cannot be used: {error.strerror}") from None
+
+    def _begin(self, parent: pathlib.Path, engine: str, hosts: dict[str, t.Any]) -> dict[str, t.Any]:
+        if errors := dump_errors(engine, hosts):
+            return refusal(errors)
+        now = datetime.datetime.now(datetime.UTC)
+        directory = parent / f"{now:%Y%m%dT%H%M%SZ}{INCOMPLETE_SUFFIX}"
+        if not self._task.check_mode:
+            for each in (*reversed(directory.parents), directory):
+                each.mkdir(0o700, exist_ok=True)
+        return {"directory": str(directory), "host": choose_dump_host(engine, hosts), "made_at": f"{now:%Y-%m-%dT%H:%M:%SZ}"}
+
+    def _keep(self, pair: Pair, files: ControlNodeFiles) -> dict[str, t.Any]:
+        with open(pair.dump_path, "rb") as dump:
+            if errors := pair.errors(hashlib.file_digest(dump, "sha256").hexdigest()):
+                return refusal(errors)
+        final_name = pair.directory.removesuffix(INCOMPLETE_SUFFIX)
+        if not self._task.check_mode:
+            os.chmod(pair.dump_path, 0o600)
+            for suffix in ("", ABOUT_SUFFIX):
+                files.write_private(os.path.join(pair.directory, SECRET_FILE + suffix), files.read(pair.secret["path"] + suffix))
+            manifest = json.dumps(pair.manifest(os.path.getsize(pair.dump_path)), indent=4)
+            files.write_private(os.path.join(pair.directory, "manifest.json"), f"{manifest}\n".encode())
+            os.rename(pair.directory, final_name)
+        return {"changed": True, "directory": final_name}

@@ -1,0 +1,17 @@
+---
+- name: Read the type of the host
+  ansible.builtin.setup:
+    gather_subset: ["!all", "!min", platform, python]
+
+- name: Install ssod in the scratch place
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: install
+  vars:
+    _sso_root: "{{ _sso_scratch }}/ssod"
+    _sso_current: "{{ _sso_scratch }}/ssod/current"
+    _sso_ssoctl: "{{ _sso_scratch }}/ssod/current/bin/ssoctl"
+    _sso_ssoctl_in_path: "{{ _sso_scratch }}/ssod/ssoctl"
+    # Do not touch the new files of the host's own ssod, which are waiting for a restart.
+    _sso_files: []
+    _sso_is_scratch: true
