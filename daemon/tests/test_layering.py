@@ -107,7 +107,7 @@ def test_client_imports_nothing_of_the_daemon() -> None:
 def test_core_imports_no_module_for_io_time_or_threads() -> None:
     """The core imports nothing that could reach the outside. It may import `datetime`, but does not ask it for the time."""
     outside = {"asyncio", "io", "logging", "os", "pathlib", "random", "secrets", "socket", "ssl"}
-    outside |= {"subprocess", "tempfile", "threading", "time", "sqlalchemy", "httpcore", "uvicorn"}
+    outside |= {"subprocess", "tempfile", "threading", "time", "sqlalchemy", "httpcore", "httptools"}
     for path in (SOURCE / "core").rglob("*.py"):
         assert {name.split(".")[0] for name in imports(path)}.isdisjoint(outside), path
         assert not re.search(r"\b(date|datetime)\.(now|today|utcnow)\b", path.read_text("utf-8")), path

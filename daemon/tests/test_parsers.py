@@ -9,6 +9,7 @@ import gzip
 import json
 import os
 import zlib
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -29,11 +30,12 @@ from mutations import mutated, mutated_json
 
 from ssod import client, config
 from ssod.api import requests as d
-from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerResolver
+from ssod.api.connection_peer import UnixPeer
+from ssod.api.handler import Request, Route
 from ssod.api.peer_client import _decode_problem_document, decode_notice_answer
-from ssod.api.protocol import UnixPeer
+from ssod.api.request_parser import HttpRequest, RequestParser
 from ssod.api.response import json_response
 from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.audit import files
@@ -64,6 +66,7 @@ from ssod.errors import (
     ConfigurationRefused,
     MalformedRequest,
     NoSuchPath,
+    RequestHeadTooLarge,
     TicketRejected,
     UnknownKeyId,
 )
@@ -183,7 +186,14 @@ APP = create_app([ROUTE], None)
 
 
 def make_request(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:
-    return Request(CALL, UnixPeer(0), (), query, headers, b"", CallerResolver(SystemClock(), lambda _: None))
+    return Request(CALL, UnixPeer(0), (), query, dict(headers), b"", CallerResolver(SystemClock(), lambda _: None))
+
+
+def find_route(url: bytes) -> None:
+    requests: deque[HttpRequest] = deque()
+    RequestParser(requests).feed(b"GET %b HTTP/1.1\r\nHost: x\r\n\r\n" % url)
+    for request in requests:
+        APP._find_target(request)
 
 
 def read_query(content: bytes) -> None:
@@ -339,7 +349,7 @@ PARSERS = [
     ),
     Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), MalformedRequest),
     Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), MalformedRequest, NoSuchPath),
-    Parser("url", lambda content: APP.find_fast_route(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
+    Parser("url", find_route, mutated(b"/v1/applications/a/config/n?wait=1"), MalformedRequest, NoSuchPath, RequestHeadTooLarge),
     Parser(
         "If-None-Match",
         lambda content: make_request({}, [(b"if-none-match", content)]).if_none_match_tags(),

@@ -14,7 +14,6 @@ CLIENT_SIDE = {"cli", "client", "entsso"}
 # These hold or connect the server's state. Elsewhere, a function may fill in a record or configure an object of a library.
 STRICT = {"node", "failover", "servers", "daemon"}
 ALLOWED = {
-    "self.cycle.keep_alive",  # uvicorn's object has no method for this
     "self._dispatcher.environment_changed",  # an asyncio.Event, which its waiter clears
 }
 MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "popitem", "remove", "setdefault", "update"}

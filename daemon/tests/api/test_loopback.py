@@ -12,8 +12,8 @@ from contextlib import contextmanager
 import pytest
 from api_requests import acting_as
 
+from ssod.api.connection_peer import LoopbackPeer
 from ssod.api.loopback_peer import PROC_TCP_TABLES, find_connection_uids, find_loopback_peer, get_tcp_endpoints
-from ssod.api.protocol import LoopbackPeer
 
 NOBODY = pwd.getpwnam("nobody").pw_uid
 

@@ -4,22 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import json
-import selectors
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from api_requests import Files
-from apps import create_app
+from apps import MemoryTransport, create_app
 from servers import Server
-from uvicorn.server import ServerState
+from skipping_loop import run
 
 from ssod.api import requests as d
-from ssod.api.app import Route
-from ssod.api.listeners import uvicorn_config
-from ssod.api.protocol import HttpConnection, UnixPeer
-from ssod.api.request_body import BODY_MEMORY_WAIT_SECONDS, BodyMemoryBudget, BodyReader
+from ssod.api.app import App
+from ssod.api.handler import Route, RouteHandler
+from ssod.api.request_body import BODY_MEMORY_WAIT_SECONDS, BodyMemoryBudget
+from ssod.api.request_parser import HttpRequest, Url
 from ssod.api.response import Response
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY, RouteSpec
 from ssod.applications.config_routes import ciphertexts_from_body
@@ -31,49 +30,40 @@ from ssod.core.limits import (
     MIN_BODY_BYTES_PER_TIMEOUT,
     REQUEST_STALL_TIMEOUT_SECONDS,
 )
-from ssod.errors import BodyTooLarge, Forbidden, MalformedRequest, ServerBusy, SsodError
+from ssod.errors import BodyTooLarge, Forbidden, MalformedRequest, ServerBusy
 from ssod.schemas.applications import Ciphertexts
 
 ALICE, BOB = Caller("user:alice", frozenset()), Caller("user:bob", frozenset())
 BATCH = RouteSpec("Encrypt", "encrypt", Ciphertexts, d.EncryptBatchBody)
-JSON = (b"content-type", b"application/json")
+HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+CHUNKED_HEAD = HEAD.replace(b"Content-Length: %d", b"Transfer-Encoding: chunked")
 
 
-class SkippingSelector(selectors.DefaultSelector):
-    """Skips all waiting times in which nothing else happens."""
+class Body:
+    """A large body that arrives in these parts. `size` is the size that the client has announced."""
 
-    elapsed = 0.0
+    def __init__(self, *parts: bytes, size: int | None = None) -> None:
+        headers = {b"transfer-encoding": b"chunked"} if size is None else {b"content-length": b"%d" % size}
+        self.request = HttpRequest(b"POST", Url("/", b"/", b""), headers, True, bytearray())
+        self._parts = parts
 
-    def select(self, timeout: float | None = None) -> Any:
-        assert timeout is not None, "nothing will ever happen"
-        self.elapsed += timeout
-        return super().select(0)
-
-
-def run(scenario: Callable[[], Coroutine[Any, Any, None]]) -> float:
-    """Returns the simulated duration in seconds. Nobody really waits for it."""
-    selector = SkippingSelector()
-
-    def make() -> asyncio.AbstractEventLoop:
-        loop = asyncio.SelectorEventLoop(selector)
-        loop.time = lambda: selector.elapsed  # type: ignore[method-assign]
-        return loop
-
-    with asyncio.Runner(loop_factory=make) as runner:
-        runner.run(scenario())
-    return selector.elapsed
+    async def read(self, _limit: int) -> None:
+        self.request.body.extend(b"".join(self._parts))
 
 
-def body_reader(*parts: bytes, size: int | None = None, ends: bool = True) -> BodyReader:
-    """A body that arrives in these parts. `size` is the size that the client has announced."""
-    left = list(parts)
+def create_test_app(
+    handler: RouteHandler = lambda request: Response(b"%d" % len(request.body)), caller: Caller = ALICE, spec: RouteSpec = BATCH
+) -> App:
+    callers, denials = SimpleNamespace(resolve_cached=lambda _: caller), SimpleNamespace(record=lambda *_: None)
+    return create_app([Route("POST", "/", handler, spec)], callers, denials=denials, admit=admit)
 
-    async def receive() -> dict[str, Any]:
-        part = left.pop(0)
-        return {"type": "http.request", "body": part, "more_body": bool(left) or not ends}
 
-    length = (b"transfer-encoding", b"chunked") if size is None else (b"content-length", b"%d" % size)
-    return BodyReader([JSON, length], receive)
+def connect(*arguments: Any, **options: Any) -> MemoryTransport:
+    return MemoryTransport(create_test_app(*arguments, **options))
+
+
+def chunk(content: bytes) -> bytes:
+    return b"%x\r\n%b\r\n" % (len(content), content)
 
 
 async def admit(caller: Caller, action: str) -> None:
@@ -81,18 +71,13 @@ async def admit(caller: Caller, action: str) -> None:
         raise Forbidden(f"{caller.name} may not {action}")
 
 
-async def read_body(budget: BodyMemoryBudget, body: BodyReader, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> bytes:
-    await body.read_if_small()
-    budget.release(await budget.reserve_and_read(body, caller, spec))
-    return body.take_bytes()
+async def reserve(budget: BodyMemoryBudget, body: Body, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> int:
+    return await budget.reserve_and_read(body.request, body.read, caller, spec)
 
 
-def assert_refused(error: type[SsodError], body: Callable[[], Awaitable[object]]) -> None:
-    async def scenario() -> None:
-        with pytest.raises(error):
-            await body()
-
-    run(scenario)
+async def read_body(budget: BodyMemoryBudget, body: Body, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> bytes:
+    budget.release(await reserve(budget, body, caller, spec))
+    return bytes(body.request.body)
 
 
 @pytest.mark.parametrize("is_announced", [True, False])
@@ -100,11 +85,12 @@ def assert_refused(error: type[SsodError], body: Callable[[], Awaitable[object]]
 def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
     async def scenario() -> None:
         sent = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
-        half = size // 2
-        assert (
-            await read_body(BodyMemoryBudget(admit), body_reader(sent[:half], sent[half:], size=size if is_announced else None))
-            == sent
-        )
+        bodies: list[bytes] = []
+        client, halves = connect(lambda request: bodies.append(request.body)), filter(None, [sent[: size // 2], sent[size // 2 :]])
+        parts = [HEAD % size, *halves] if is_announced else [CHUNKED_HEAD, *map(chunk, halves), chunk(b"")]
+        for part in parts:
+            await client.send(part, 1)
+        assert bodies == [sent]
 
     run(scenario)
 
@@ -112,12 +98,15 @@ def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
 @pytest.mark.parametrize("size", [MAX_BODY_BYTES_WITHOUT_ROLE + 1, None])
 def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) -> None:
     """Such a caller may send only a small body. A path for which no role is needed accepts no large body from anybody."""
-    body = body_reader(bytes(MAX_BODY_BYTES_WITHOUT_ROLE + 1), ends=False, size=size)
-    assert_refused(Forbidden, lambda: read_body(BodyMemoryBudget(admit), body, BOB))
-    assert_refused(
-        BodyTooLarge,
-        lambda: read_body(BodyMemoryBudget(admit), body, spec=RouteSpec("x", ENROLLED_SERVERS_ONLY, dict, d.NoticeBody)),
-    )
+
+    async def scenario() -> None:
+        content = bytes(MAX_BODY_BYTES_WITHOUT_ROLE + 1)
+        for caller, spec, status in ((BOB, BATCH, 403), (ALICE, RouteSpec("x", ENROLLED_SERVERS_ONLY, dict, d.NoticeBody), 413)):
+            client = connect(caller=caller, spec=spec)
+            await client.send(CHUNKED_HEAD + chunk(content) if size is None else HEAD % size + content, 1)
+            assert client.received.startswith(b"HTTP/1.1 %d " % status)
+
+    run(scenario)
 
 
 def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
@@ -131,63 +120,40 @@ def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
 def test_large_body_waits_until_there_is_memory_for_it() -> None:
     async def scenario() -> None:
         budget, size = BodyMemoryBudget(admit), MAX_CONCURRENT_BODY_BYTES // 8
-        taken = [await budget.reserve_and_read(body_reader(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
+        taken = [await reserve(budget, Body(bytes(size), size=size)) for _ in range(8)]
         with pytest.raises(ServerBusy):
-            await read_body(budget, body_reader(bytes(size), size=size))
-        waiting = asyncio.create_task(read_body(budget, body_reader(bytes(size), size=size)))
+            await read_body(budget, Body(bytes(size), size=size))
+        waiting = asyncio.create_task(read_body(budget, Body(bytes(size), size=size)))
         await asyncio.sleep(BODY_MEMORY_WAIT_SECONDS / 2)
         assert not waiting.done()
-        assert await read_body(budget, body_reader(b"small", size=5)) == b"small"
         budget.release(taken.pop())
         assert len(await waiting) == size
 
     assert run(scenario) == pytest.approx(1.5 * BODY_MEMORY_WAIT_SECONDS)
 
 
-class Client(asyncio.Transport):
-    """A connection to a server with one route, and the received data."""
+def test_small_body_is_read_while_large_ones_take_all_memory() -> None:
+    """When their clients disconnect, there is room for large ones again."""
 
-    def __init__(self) -> None:
-        super().__init__()
-        self.received = b""
-        self._is_closing = False
-        route = Route("POST", "/", lambda request: Response(b"%d" % len(request.body)), BATCH)
-        app = create_app([route], CALLERS, admit=admit)
-        self.server = AliceProtocol(uvicorn_config(app, AliceProtocol), ServerState(), {})
-        self.server.connection_made(self)
+    async def scenario() -> None:
+        app = create_test_app()
+        large = [MemoryTransport(app) for _ in range(MAX_CONCURRENT_BODY_BYTES // MAX_REQUEST_BODY_BYTES)]
+        for client in large:
+            await client.send(HEAD % MAX_REQUEST_BODY_BYTES, 0.1)
+        small, waiting, size = MemoryTransport(app), MemoryTransport(app), 2 * MAX_BODY_BYTES_WITHOUT_ROLE
+        await waiting.send(HEAD % size + bytes(size), 1)
+        await small.send(HEAD % 5 + b"small", 1)
+        assert (small.received[-5:], waiting.received) == (b"\r\n\r\n5", b"")
+        large[0].close()
+        await waiting.has_received.wait()
+        assert waiting.received.endswith(b"\r\n\r\n%d" % size)
 
-    def write(self, data: Any) -> None:
-        self.received += data
-
-    def is_closing(self) -> bool:
-        return self._is_closing
-
-    def close(self) -> None:
-        self._is_closing = True
-        asyncio.get_running_loop().call_soon(self.server.connection_lost, None)
-
-    def pause_reading(self) -> None:
-        pass
-
-    resume_reading = pause_reading
-
-    async def send(self, part: bytes, seconds: float) -> None:
-        self.server.data_received(part)
-        await asyncio.sleep(seconds)
-
-
-class AliceProtocol(HttpConnection):
-    def identify_peer(self, _transport: asyncio.Transport) -> UnixPeer:
-        return UnixPeer(1)
-
-
-CALLERS = SimpleNamespace(resolve_cached=lambda _: ALICE)
-HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+    assert run(scenario) < BODY_MEMORY_WAIT_SECONDS
 
 
 def test_slow_body_is_accepted_while_data_keeps_arriving() -> None:
     async def scenario() -> None:
-        client = Client()
+        client = connect()
         await client.send(HEAD % (10 * MIN_BODY_BYTES_PER_TIMEOUT), 1)
         for _ in range(10):
             assert client.received == b""
@@ -202,7 +168,7 @@ def test_stalled_request_times_out(begun: bytes) -> None:
     """This includes a request that arrives one byte at a time."""
 
     async def scenario() -> None:
-        client = Client()
+        client = connect()
         await client.send(begun, 1)
         while not client.is_closing():
             await client.send(b"x", 1)
@@ -213,14 +179,14 @@ def test_stalled_request_times_out(begun: bytes) -> None:
 
 
 def test_memory_is_released_when_a_client_disconnects() -> None:
-    async def disconnect() -> dict[str, Any]:
-        return {"type": "http.disconnect"}
+    async def disconnect(_limit: int) -> None:
+        raise MalformedRequest("the client disconnected")
 
     async def scenario() -> None:
         budget = BodyMemoryBudget(admit, capacity=MAX_REQUEST_BODY_BYTES)
         for _ in range(3):
             with pytest.raises(MalformedRequest):
-                await read_body(budget, BodyReader([JSON, (b"content-length", b"%d" % MAX_REQUEST_BODY_BYTES)], disconnect))
+                await budget.reserve_and_read(Body(size=MAX_REQUEST_BODY_BYTES).request, disconnect, ALICE, BATCH)
 
     assert run(scenario) == 0
 

@@ -6,7 +6,7 @@ from collections.abc import Awaitable
 
 import pytest
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import SsoBody
 from ssod.api.response import Response
 from ssod.api.route_spec import OPEN_TO_ANYBODY
@@ -16,7 +16,7 @@ from ssod.schemas.access import Sso
 
 
 class ExampleRoutes(RouteGroup):
-    @route("PUT", "/b", "Typed", OPEN_TO_ANYBODY, fast=True)
+    @route("PUT", "/b", "Typed", OPEN_TO_ANYBODY, read_only=True)
     @route("POST", "/b", "Typed", OPEN_TO_ANYBODY)
     def typed(self, _request: Request, body: SsoBody) -> Sso | Awaitable[Sso]:
         return Sso(enabled=body.enabled)
@@ -34,11 +34,11 @@ ROUTES = ExampleRoutes().routes()
 
 
 def request_with(body: bytes) -> Request:
-    return Request(None, None, (), {}, [], body, None)  # type: ignore[arg-type]
+    return Request(None, None, (), {}, {}, body, None)  # type: ignore[arg-type]
 
 
 def test_routes_have_the_order_and_the_types_of_the_source() -> None:
-    assert [(each.method, each.path, each.description.body, each.description.answer, each.fast) for each in ROUTES] == [
+    assert [(each.method, each.path, each.description.body, each.description.answer, each.read_only) for each in ROUTES] == [
         ("PUT", "/b", SsoBody, Sso, True),
         ("POST", "/b", SsoBody, Sso, False),
         ("DELETE", "/a", None, None, False),

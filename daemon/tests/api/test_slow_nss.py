@@ -16,8 +16,8 @@ from simulation import FakeClock
 from waiting import LIMIT
 
 from ssod.api.callers import CallerNotCached, CallerResolver, UserGroups, look_up_user_groups
+from ssod.api.connection_peer import UnixPeer
 from ssod.api.lookup_cache import CALLER_CACHE_SECONDS, GROUP_REFRESH_TIMEOUT
-from ssod.api.protocol import UnixPeer
 from ssod.errors import UnknownCaller
 from ssod.system.nss import UnixUser
 from ssod.system.peer_process import get_process_start_time

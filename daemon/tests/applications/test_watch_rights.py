@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Any
 
 import pytest
-from apps import create_app
+from apps import MemoryTransport, create_app
 from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
-from ssod.api.protocol import UnixPeer
 from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import ConfigRoutes
 from ssod.applications.watch_routes import WatchRoutes
@@ -46,19 +44,12 @@ def edge(host: Host, groups: Groups) -> App:
 
 async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str, bytes]:
     """Returns status, ETag and body."""
-    sent: list[Any] = []
-    asked = [{"type": "http.request", "body": b"", "more_body": False}]
-
-    async def receive() -> Any:
-        return asked.pop() if asked else await asyncio.Event().wait()
-
-    async def send(message: Any) -> None:
-        sent.append(message)
-
-    headers = [(b"if-none-match", etag.encode())] if etag else []
-    scope = {"method": "GET", "path": path, "raw_path": path.encode(), "query_string": query.encode(), "headers": headers}
-    await app({**scope, "peer": UnixPeer(1)}, receive, send)
-    return sent[0]["status"], dict(sent[0]["headers"]).get(b"etag", b"").decode(), sent[1]["body"]
+    client, condition = MemoryTransport(app), f"If-None-Match: {etag}\r\n" if etag else ""
+    await client.send(f"GET {path}?{query} HTTP/1.1\r\nHost: x\r\n{condition}\r\n".encode())
+    await client.has_received.wait()
+    client.close()
+    head, _, body = client.received.partition(b"\r\n\r\n")
+    return int(head.split()[1]), head.partition(b"etag: ")[2].partition(b"\r\n")[0].decode(), body
 
 
 async def ready(world: World) -> tuple[Host, App, Groups]:

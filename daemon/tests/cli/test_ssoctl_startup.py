@@ -23,7 +23,7 @@ def test_common_commands_do_not_load_database_or_cryptography_modules(ssoctl: Ss
     probe = f"import sys, ssod.cli.main as m; m.run(['--socket', '/absent', *{words}]); print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
     loaded = {name.partition(".")[0] for name in result.stdout.split()}
-    assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvicorn", "pyrage", "httpcore"}
+    assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvloop", "pyrage", "httpcore"}
 
 
 def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:

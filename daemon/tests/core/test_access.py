@@ -133,7 +133,7 @@ def test_caller_with_several_roles_has_the_rights_of_all_of_them(act: str) -> No
 )
 def test_caller_gets_the_roles_granted_to_its_principals(principals: list[str], held: set[Role]) -> None:
     """A grant applies to exactly one principal, by kind and name. root has no special rights."""
-    assert effective_roles(caller(*principals), GRANTS, ["group:owners"], ["certificate:job"]) == held
+    assert effective_roles(caller(*principals), GRANTS, ("group:owners",), ("certificate:job",)) == held
 
 
 def test_application_roles_do_not_count_outside_the_application() -> None:
@@ -176,5 +176,5 @@ def test_several_principals_in_one_text_are_refused(joined: str) -> None:
 def test_certificate_names_are_case_insensitive(granted: str, shown: str) -> None:
     """The name is a DNS name, so upper and lower case do not matter. They do for Unix users and groups."""
     caller = Caller(f"certificate:{shown}", frozenset({f"certificate:{shown}"}))
-    assert effective_roles(caller, RoleGrants(), users=[f"certificate:{granted}"]) == {Role.APPLICATION_USER}
-    assert effective_roles(Caller("user:a", frozenset({"user:a"})), RoleGrants(), users=["user:A"]) == frozenset()
+    assert effective_roles(caller, RoleGrants(), users=(f"certificate:{granted}",)) == {Role.APPLICATION_USER}
+    assert effective_roles(Caller("user:a", frozenset({"user:a"})), RoleGrants(), users=("user:A",)) == frozenset()

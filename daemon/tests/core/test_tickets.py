@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from ssod.core import tickets
 from ssod.core.access import Caller
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.tickets import MAX_TICKET_CLOCK_SKEW_SECONDS, Ticket
 from ssod.errors import TicketRejected
 
@@ -29,7 +30,7 @@ def test_ticket_matches_the_specification() -> None:
         "expires_at": NOW + 120,
     }
     assert tickets.decode_ticket(tickets.encode_ticket(TICKET)) == TICKET
-    assert tickets.ticket_ciphertext_place("app") == ("app", "ticket", "", "")
+    assert tickets.ticket_ciphertext_place("app") == CiphertextPlace("app", "ticket", "", "")
     assert TICKET.holder == Caller("user:alice", frozenset({"group:staff", "user:alice"}))
 
 

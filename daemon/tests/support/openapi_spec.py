@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 from jsonschema import Draft202012Validator
 
-from ssod.api.app import Route
+from ssod.api.handler import Route
 from ssod.daemon.openapi import build_openapi
 from ssod.daemon.routes import create_routes
 

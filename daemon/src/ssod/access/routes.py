@@ -4,7 +4,7 @@ from datetime import datetime
 
 from ssod.access.roles import RoleService
 from ssod.access.sso_switch import SsoSwitch
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import RoleBody, SsoBody
 from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route

@@ -1,32 +1,30 @@
-"""The ASGI application: finds the route, reads the body, and converts every error to a problem document."""
+"""The path of every request: find its route, call the handler, wait for the audit log, and send the answer or the refusal."""
 
 from __future__ import annotations
 
 import asyncio
 import itertools
-import re
-from collections.abc import Awaitable, Callable, Container, Coroutine, Mapping
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import dataclass
-from inspect import isawaitable
-from typing import Any, NamedTuple, TypeVar, cast
+from functools import partial
+from typing import Any, cast
 from urllib.parse import parse_qs, unquote
 
 import msgspec
-from httptools import HttpParserInvalidURLError, parse_url
 
-from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerNotCached, CallerResolver
-from ssod.api.protocol import Peer, SendResponse
-from ssod.api.request_body import BodyMemoryBudget, BodyReader, LargeBodyAuthorizer, require_json_content_type
-from ssod.api.response import Response, encode_json, json_response, problem_response, response_headers, serialize_response
-from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
-from ssod.api.route_spec import RouteSpec
+from ssod.api.connection_peer import Peer
+from ssod.api.handler import HandlerResult, Request, Route, identify_caller
+from ssod.api.protocol import HttpConnection
+from ssod.api.request_body import BodyMemoryBudget, LargeBodyAuthorizer, require_json_content_type
+from ssod.api.request_parser import HttpRequest, Url
+from ssod.api.response import Response, encode_json, problem_response
+from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.core.limits import MAX_BODY_BYTES_WITHOUT_ROLE
 from ssod.errors import (
-    AuditUnavailable,
     CertificateRevoked,
     Forbidden,
     MalformedRequest,
@@ -36,8 +34,8 @@ from ssod.errors import (
     SsodError,
     UnknownCaller,
 )
-from ssod.system import audit_barrier, log
-from ssod.system.audit_barrier import AuditBatch
+from ssod.system import log
+from ssod.system.audit_barrier import AuditBatch, begin_audit_tracking
 from ssod.system.tls import TlsPeer
 
 # Marks a part of a route's path that matches any one segment.
@@ -46,135 +44,44 @@ PATH_WILDCARD = "{}"
 MAX_CACHED_URLS = 4096
 MAX_CACHED_URL_BYTES = 512
 
-T = TypeVar("T")
+_NO_CONTENT = Response(b"", 204)
+# Some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7).
+_SERVER_OPTIONS_ROUTE = Route("OPTIONS", "*", lambda _: None, RouteSpec("Check the server", OPEN_TO_ANYBODY, None), read_only=True)
 
-_PRECONDITION_HEADERS = frozenset({b"if-match", b"if-none-match"})
-# Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
-_ENTITY_TAG = re.compile(r'"[^"]*"')
-
-
-class _AnyEntityTag:
-    """The tags that match `If-None-Match: *`."""
-
-    def __contains__(self, tag: object) -> bool:
-        return True
+PendingResponse = Coroutine[Any, Any, Response]
 
 
-class Request(NamedTuple):
-    call: Call
-    peer: Peer
-    path: tuple[str, ...]
-    query: Mapping[str, str]
-    headers: list[tuple[bytes, bytes]]
-    body: bytes
-    callers: CallerResolver
+class Target(msgspec.Struct, frozen=True):
+    """What a method and a URL ask for. `path` has the values for the parts `{name}` of the route's path."""
 
-    async def reidentify_caller(self) -> Request:
-        """The same request with the present identity of the peer. During a long wait, a user's groups may change, or a certificate
-        may be revoked.
-
-        Raises UnknownCaller, CertificateRevoked.
-        """
-        return self._replace(call=Call(await identify_caller(self.callers, self.peer), self.call.tracking_id))
-
-    def query_flag(self, name: str) -> bool:
-        """A query parameter that is `true` or `false`. Without it, false."""
-        value = self.query.get(name, "false")
-        if value not in {"true", "false"}:
-            raise MalformedRequest(f"{name} must be true or false")
-        return value == "true"
-
-    def query_seconds(self, name: str, maximum: float) -> float:
-        """A query parameter with the time to wait, at most `maximum`. Without it, 0."""
-        try:
-            value = float(self.query.get(name, "0"))
-        except ValueError:
-            value = -1.0
-        if not value >= 0:  # this also refuses NaN
-            raise MalformedRequest(f"{name} must be a number of seconds")
-        return min(value, maximum)
-
-    def header(self, name: bytes) -> bytes | None:
-        """The values of all headers with this name, as one list (RFC 9110, 5.3). None if there is none."""
-        values = [value for key, value in self.headers if key == name]
-        return b", ".join(values) if values else None
-
-    def decode_body(self, body_type: type[T]) -> T:
-        """The body as a struct. Raises MalformedRequest."""
-        return body_decoder(body_type)(self.body)
-
-    def if_none_match_tags(self) -> Container[str]:
-        """The tags in If-None-Match, which name what the caller already has."""
-        header = self.header(b"if-none-match")
-        if header is None:
-            return ()
-        text = header.decode("latin-1")
-        return _AnyEntityTag() if text.strip() == "*" else _ENTITY_TAG.findall(text)
-
-
-async def identify_caller(callers: CallerResolver, peer: Peer) -> Caller:
-    """Identify the peer. If a user must be looked up, this waits for the host's name service. Raises UnknownCaller,
-    CertificateRevoked.
-    """
-    try:
-        return callers.resolve_cached(peer)
-    except CallerNotCached:
-        return await callers.resolve(peer)
-
-
-# What a handler returns: an answer to send as JSON, None for status 204, or a response with its own status and headers.
-HandlerResult = msgspec.Struct | Response | None
-RouteHandler = Callable[[Request], HandlerResult | Awaitable[HandlerResult]]
-
-
-class FastRoute(NamedTuple):
-    """A method and URL that `route` can usually answer without waiting. `url_path` is the path in the URL. `path` has the values
-    for the parts `{name}` of the route's path.
-    """
-
-    app: App
     route: Route
-    url_path: str
     path: tuple[str, ...]
     query: Mapping[str, str]
 
 
-class Route(NamedTuple):
-    """In `path`, `{name}` matches any one part between slashes. `cancel_on_disconnect`: the handler is cancelled when the client
-    disconnects.
+class Exchange(msgspec.Struct, frozen=True):
+    """A request that waits for its answer."""
 
-    `fast`: a GET or POST whose handler usually answers without waiting, and never with None. It then runs without its own task
-    (protocol.py).
-    """
-
-    method: str
-    path: str
-    handler: RouteHandler
-    description: RouteSpec
-    cancel_on_disconnect: bool = False
-    fast: bool = False
-
-    @property
-    def is_mutating(self) -> bool:
-        """Whether the request may change stored data. Then a precondition such as If-Match is refused."""
-        return self.method != "GET" and not self.fast
+    connection: HttpConnection
+    request: HttpRequest
+    tracking_id: str
 
 
 @dataclass(frozen=True, kw_only=True)
 class AppContext:
-    """What the apps of all listeners share. `observe` is called with the path and the error of each request. `admit` decides
+    """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
     whether the caller may send a large body, before it is read.
     """
 
     callers: CallerResolver
     tracking_prefix: str
     denials: DenialLog
-    observe: Callable[[str, SsodError | None], None]
+    on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
 
 
 class App:
-    """An ASGI 3 application that supports only HTTP."""
+    """Answers the requests for a list of routes."""
 
     # Shared by every App of this process, so that no two requests have the same tracking id.
     _request_counter = itertools.count(1)
@@ -200,46 +107,101 @@ class App:
             methods[route.method] = route
         # If two paths differ in one segment, try the path with a fixed name there before the path with `{name}`.
         self._pattern_routes.sort(key=lambda known: [part == PATH_WILDCARD for part in known[0]])
-        # The route of each cached URL. None if that route has no fast path.
-        self._url_cache: dict[tuple[bytes, bytes], FastRoute | None] = {}
+        self._targets: dict[tuple[bytes, Url], Target] = {}
         self._tracking_prefix = context.tracking_prefix
         self._denials = context.denials
-        self._observe = context.observe
+        self._on_refusal = context.on_refusal
 
-    async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
-        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
-        body_reader = BodyReader(scope["headers"], receive, self.check_content_type)
-        audit_barrier.begin_audit_tracking()
+    def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
+        """Answer a request. It gets a task only if it must wait for something other than the audit log."""
+        exchange = Exchange(connection, request, f"{self._tracking_prefix}-{next(self._request_counter)}")
+        batches = begin_audit_tracking()
+        outcome: Response | PendingResponse | Exception
         try:
-            try:
-                response = await self._respond(scope, body_reader, tracking_id)
-            finally:
-                await audit_barrier.wait_for_audit_lines()
-            self._observe(scope["path"], None)
+            outcome = self._respond(exchange)
         except Exception as error:
-            response = self._handle_error(scope["method"], scope["path"], scope["peer"], tracking_id, error)
-            with suppress(AuditUnavailable):  # send the refusal even if it cannot be logged
-                await audit_barrier.wait_for_audit_lines()
-        headers, has_unread_body = response_headers(response), body_reader.is_incomplete
-        if has_unread_body:
-            headers.append((b"connection", b"close"))
-        await send({"type": "http.response.start", "status": response.status, "headers": headers})
-        body = response.body
-        if len(body) > RESPONSE_CHUNK_BYTES:
+            outcome = error
+        if isinstance(outcome, (Response, Exception)):
+            self._send_when_audited(exchange, outcome, batches)
+        else:
+            connection.start_task(outcome).add_done_callback(partial(self._on_task_done, exchange, batches))
 
-            async def write(part: bytes) -> None:
-                await send({"type": "http.response.body", "body": part, "more_body": True})
+    def _on_task_done(self, exchange: Exchange, batches: list[AuditBatch], task: asyncio.Task[Response]) -> None:
+        if not task.cancelled():
+            self._send_when_audited(exchange, cast("Exception | None", task.exception()) or task.result(), batches)
+        elif exchange.connection.is_busy:  # neither has the client disconnected, nor does this server stop
+            self._send_when_audited(exchange, RuntimeError("the handler was cancelled"), batches)
 
-            await response_budget.send_in_chunks(body, write, scope["abort"])
-            body = b""
-        await send({"type": "http.response.body", "body": body, "more_body": has_unread_body})
-        if has_unread_body:
-            await body_reader.discard_rest()
-            await send({"type": "http.response.body"})
+    def _send_when_audited(
+        self, exchange: Exchange, outcome: Response | Exception, batches: list[AuditBatch], is_refusal: bool = False
+    ) -> None:
+        """Every answer leaves here, after the audit lines of its request are in the file. If a line cannot be written, that error
+        replaces the outcome. Only a refusal is sent even if its own line cannot be written.
+        """
+        for batch in batches:
+            if not batch.is_done:
+                batch.call_when_done(self._send_when_audited, exchange, outcome, batches, is_refusal)
+                return
+            if batch.error is not None and not is_refusal:
+                outcome = batch.error
+        if isinstance(outcome, Response):
+            exchange.connection.send(outcome)
+            return
+        request, batches = exchange.request, begin_audit_tracking()
+        refusal = self._handle_error(
+            request.method.decode(), request.url.path, exchange.connection.peer, exchange.tracking_id, outcome
+        )
+        self._send_when_audited(exchange, refusal, batches, is_refusal=True)
+
+    def _respond(self, exchange: Exchange) -> Response | PendingResponse:
+        request = exchange.request
+        if not request.is_complete or len(request.body) > MAX_BODY_BYTES_WITHOUT_ROLE:
+            return self._respond_to_large_request(exchange)
+        if request.body:
+            self.check_content_type(request.headers)
+        try:
+            caller = self._callers.resolve_cached(exchange.connection.peer)
+        except CallerNotCached:
+            return self._respond_after_lookup(exchange)
+        return self._call_handler(exchange, caller, self._find_target(request))
+
+    async def _respond_after_lookup(self, exchange: Exchange) -> Response:
+        caller = await self._callers.resolve(exchange.connection.peer)
+        outcome = self._call_handler(exchange, caller, self._find_target(exchange.request))
+        return outcome if isinstance(outcome, Response) else await outcome
+
+    async def _respond_to_large_request(self, exchange: Exchange) -> Response:
+        """Check everything else before the body is read. A client that waits for `100 Continue` then does not send it in vain."""
+        connection, request = exchange.connection, exchange.request
+
+        async def read(limit: int) -> None:
+            self.check_content_type(request.headers)
+            await connection.read_body(request, limit)
+
+        caller = await identify_caller(self._callers, connection.peer)
+        target = self._find_target(request)
+        reserved = await self._body_budget.reserve_and_read(request, read, caller, target.route.description)
+        try:
+            outcome = self._call_handler(exchange, caller, target)
+            return outcome if isinstance(outcome, Response) else await outcome
+        finally:
+            self._body_budget.release(reserved)
+
+    def _call_handler(self, exchange: Exchange, caller: Caller, target: Target) -> Response | PendingResponse:
+        connection, request, route = exchange.connection, exchange.request, target.route
+        body, request.body = bytes(request.body), bytearray()
+        call = Call(caller, exchange.tracking_id)
+        result = route.handler(Request(call, connection.peer, target.path, target.query, request.headers, body, self._callers))
+        if result is None or isinstance(result, msgspec.Struct):
+            return _to_response(result)
+        return _await_response(connection.cancel_on_disconnect(result) if route.cancel_on_disconnect else result)
+
+    def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
+        return self._handle_error("", "", peer, f"{self._tracking_prefix}-{next(self._request_counter)}", error)
 
     def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
         if isinstance(error, SsodError):
-            self._observe(path, error)
+            self._on_refusal(error)
             if isinstance(error, Forbidden):
                 self._denials.record(Call(self._caller_for_audit(peer), tracking_id), error, f"{method} {path}")
             return self.error_response(error, tracking_id)
@@ -265,102 +227,27 @@ class App:
         """Whether the first two parts of `path`, such as `/v1/applications`, are also those of a route."""
         return _first_two_path_segments(path) in self._prefixes
 
-    def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
-        """The route that may answer this request on the fast path. None if uvicorn must handle the request."""
-        try:
-            return self._url_cache[method, url]
-        except KeyError:
-            pass
-        if len(self._url_cache) >= MAX_CACHED_URLS:
-            self._url_cache.clear()
-        fast_route = self._resolve_fast_route(method, url)
-        if len(url) <= MAX_CACHED_URL_BYTES:
-            self._url_cache[method, url] = fast_route
-        return fast_route
-
-    def _resolve_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
-        try:
-            parsed = parse_url(url)
-            url_path = unquote((parsed.path or b"").decode("ascii"))
-            route, path = self._find_route(method.decode("ascii"), url_path, parsed.path)
-            query = self._parse_query(parsed.query, route) if parsed.query else {}
-        except (SsodError, HttpParserInvalidURLError, UnicodeDecodeError):
-            return None  # uvicorn then calls this app, which reports what is wrong
-        # Leave HEAD to uvicorn, which omits the body of the answer.
-        return FastRoute(self, route, url_path, path, query) if route.fast and method != b"HEAD" else None
-
-    def handle_fast(
-        self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: SendResponse
-    ) -> bool:
-        """Send the whole HTTP answer to a request: now, or when its audit line has been written.
-
-        Returns False if the handler must wait for something else. In this case, nothing has been done yet.
-        """
-        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
-        lines, send_unlogged = audit_barrier.begin_audit_tracking(), False
-        try:
-            caller = self._callers.resolve_cached(peer)
-            if body:
-                self.check_content_type(headers)
-            call = Call(caller, tracking_id)
-            result = fast_route.route.handler(Request(call, peer, fast_route.path, fast_route.query, headers, body, self._callers))
-            if isinstance(result, Response):
-                response = result
-            elif isinstance(result, msgspec.Struct):
-                response = Response(encode_json(result))
-            else:
-                cast("Coroutine[Any, Any, HandlerResult]", result).close()  # the coroutine has not started, so nothing was done
-                return False
-            self._observe(fast_route.url_path, None)
-        except CallerNotCached:
-            return False
-        except Exception as error:
-            send_unlogged = not lines  # nothing was done, so send this refusal even if it cannot be logged
-            response = self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, error)
-        if not lines:
-            send(serialize_response(response))
-            return True
-
-        def send_when_logged(batch: AuditBatch) -> None:
-            unavailable = batch.result()
-            if unavailable is None or send_unlogged:
-                send(serialize_response(response))
-            else:
-                refusal = self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, unavailable)
-                send(serialize_response(refusal))
-
-        lines[0].add_done_callback(send_when_logged)  # one is enough: all lines of this request are written together
-        return True
-
-    def reject_request(self, peer: Peer, error: SsodError) -> bytes:
-        """The whole HTTP answer to data that is not a valid request. The connection must be closed afterwards."""
-        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
-        refusal = self._handle_error("", "", peer, tracking_id, error)
-        return serialize_response(refusal._replace(headers=((b"connection", b"close"),)))
-
-    async def _respond(self, scope: dict[str, Any], body_reader: BodyReader, tracking_id: str) -> Response:
-        await body_reader.read_if_small()
-        caller = await identify_caller(self._callers, scope["peer"])
-        if scope["method"] == "OPTIONS" and scope["path"] == "*":
-            return Response(b"", 204)  # some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7)
-        route, path = self._find_route(scope["method"], scope["path"], scope["raw_path"])
-        headers = scope["headers"]
-        if route.is_mutating:
-            _reject_precondition_headers(headers)
-        query = self._parse_query(scope["query_string"], route) if scope["query_string"] else {}
-        reserved = await self._body_budget.reserve_and_read(body_reader, caller, route.description)
-        try:
-            request = Request(
-                Call(caller, tracking_id), scope["peer"], path, query, headers, body_reader.take_bytes(), self._callers
+    def _find_target(self, request: HttpRequest) -> Target:
+        url, headers = request.url, request.headers
+        target = self._targets.get((request.method, url))
+        if target is None:
+            target = self._resolve_target(request.method.decode(), url)
+            if len(self._targets) >= MAX_CACHED_URLS:
+                self._targets.clear()
+            if len(url.raw_path) + len(url.query) <= MAX_CACHED_URL_BYTES:
+                self._targets[request.method, url] = target
+        # A change that ignored these headers could overwrite other work.
+        if (b"if-match" in headers or b"if-none-match" in headers) and target.route.is_mutating:
+            raise PreconditionNotSupported(
+                "If-Match and If-None-Match are not supported for changes", next_step="give `if_version` in the body"
             )
-            outcome = route.handler(request)
-            if isawaitable(outcome):
-                outcome = await (_cancel_on_disconnect(outcome, body_reader.receive) if route.cancel_on_disconnect else outcome)
-            if isinstance(outcome, msgspec.Struct):
-                return json_response(outcome)
-            return outcome or Response(b"", 204)
-        finally:
-            self._body_budget.release(reserved)
+        return target
+
+    def _resolve_target(self, method: str, url: Url) -> Target:
+        if method == "OPTIONS" and url.path == "*":
+            return Target(_SERVER_OPTIONS_ROUTE, (), {})
+        route, path = self._find_route(method, url.path, url.raw_path)
+        return Target(route, path, self._parse_query(url.query, route) if url.query else {})
 
     def _find_route(self, method: str, path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
         methods = self._exact_routes.get(path)
@@ -404,23 +291,11 @@ def _first_two_path_segments(path: str) -> str:
     return "/".join(path.split("/", 3)[:3])
 
 
-def _reject_precondition_headers(headers: list[tuple[bytes, bytes]]) -> None:
-    """Raises PreconditionNotSupported for If-Match and similar headers. A change that ignored them could overwrite other work."""
-    if any(name in _PRECONDITION_HEADERS for name, _ in headers):
-        raise PreconditionNotSupported(
-            "If-Match and If-None-Match are not supported for changes", next_step="give `if_version` in the body"
-        )
+def _to_response(result: HandlerResult) -> Response:
+    if isinstance(result, Response):
+        return result
+    return _NO_CONTENT if result is None else Response(encode_json(result))
 
 
-async def _cancel_on_disconnect(outcome: Awaitable[HandlerResult], receive: Any) -> HandlerResult:
-    """Cancel a handler that only waits, if its client has disconnected."""
-    work = asyncio.ensure_future(outcome)
-    disconnected = asyncio.ensure_future(receive())
-    try:
-        await asyncio.wait({work, disconnected}, return_when=asyncio.FIRST_COMPLETED)
-        if not work.done():
-            raise MalformedRequest("the client disconnected")
-        return work.result()
-    finally:
-        for task in (work, disconnected):
-            task.cancel()
+async def _await_response(result: Awaitable[HandlerResult]) -> Response:
+    return _to_response(await result)

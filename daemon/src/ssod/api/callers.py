@@ -7,8 +7,8 @@ nothing. A group counts if the name service lists the user in it, or if the proc
 from collections.abc import Callable
 from typing import NamedTuple
 
+from ssod.api.connection_peer import LoopbackPeer, Peer, UnixPeer
 from ssod.api.lookup_cache import MAX_CACHED_LOOKUPS, LookupCache
-from ssod.api.protocol import LoopbackPeer, Peer, UnixPeer
 from ssod.common.ports import Clock
 from ssod.core.access import Caller
 from ssod.core.units import SYSTEMD_UNIT_PATTERN

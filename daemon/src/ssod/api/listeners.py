@@ -10,20 +10,12 @@ import socket
 import ssl
 from collections.abc import Callable, Container
 from functools import partial
-from typing import Any
 
-from uvicorn.config import Config
-from uvicorn.server import ServerState
-
-from ssod.api.protocol import HttpConnection
+from ssod.api.protocol import ConnectionGroup, HttpApplication, HttpConnection
 from ssod.api.response_stream import STALLED_READER_SECONDS, response_budget
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer
-
-# uvicorn closes an idle connection after 5 s by default. That is too short for probes and clients that poll.
-HTTP_KEEP_ALIVE_SECONDS = 75
-
 
 # How long a TLS client may take to read its last answer after this server has begun to close the connection. asyncio's default of
 # 30 s would cut off large answers. A slow client has as much time to read the largest answer as to send the largest request.
@@ -82,30 +74,10 @@ def listen_unix(path: str, mode: int) -> socket.socket:
     return listener
 
 
-def uvicorn_config(app: Any, protocol: type[HttpConnection]) -> Config:
-    """The uvicorn configuration of a listener."""
-    config = Config(
-        app,
-        interface="asgi3",
-        http=protocol,
-        ws="none",
-        lifespan="off",
-        log_config=None,
-        access_log=False,
-        proxy_headers=False,
-        server_header=False,
-        date_header=False,
-        reset_contextvars=True,
-        timeout_keep_alive=HTTP_KEEP_ALIVE_SECONDS,
-    )
-    config.load()
-    return config
-
-
 class Listeners:
-    def __init__(self, app: Any) -> None:
-        self._state = ServerState()
-        self._factory = partial(HttpConnection, config=uvicorn_config(app, HttpConnection), server_state=self._state, app_state={})
+    def __init__(self, app: HttpApplication) -> None:
+        self._group = ConnectionGroup()
+        self._factory = partial(HttpConnection, app, self._group)
         self._unix_server: asyncio.Server | None = None
         self._tls_server: asyncio.Server | None = None
         self._tcp_socket: socket.socket | None = None
@@ -158,16 +130,16 @@ class Listeners:
         if old is not None:
             old.close()
             # Close the connections that were verified with the old CA, after their present request. The clients then reconnect.
-            for connection in list(self._state.connections):
-                if isinstance(connection, HttpConnection) and connection.scheme == "https":
+            for connection in list(self._group.connections):
+                if isinstance(connection.peer, TlsPeer):
                     connection.shutdown()
 
     def disconnect_revoked(self, keys: Container[str]) -> None:
         """End the connections of certificates with these public keys. A request that is being handled is still answered, with a
         refusal.
         """
-        for connection in list(self._state.connections):
-            if isinstance(connection, HttpConnection) and isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
+        for connection in list(self._group.connections):
+            if isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
                 connection.shutdown()
 
     async def stop(self, grace: float) -> None:
@@ -177,17 +149,17 @@ class Listeners:
                 server.close()
         if self._tcp_socket is not None:
             self._tcp_socket.close()
-        for connection in list(self._state.connections):
+        for connection in list(self._group.connections):
             connection.shutdown()
         loop = asyncio.get_running_loop()
         deadline = loop.time() + grace
-        while self._state.tasks and loop.time() < deadline:
-            await asyncio.wait(set(self._state.tasks), timeout=min(STALLED_READER_SECONDS, deadline - loop.time()))
-            response_budget.disconnect_stalled()
-        for task in list(self._state.tasks):
-            task.cancel()
-        for connection in list(self._state.connections):
-            connection.transport.abort()
+        while (remaining := deadline - loop.time()) > 0:
+            try:
+                await asyncio.wait_for(self._group.wait_until_idle(), min(STALLED_READER_SECONDS, remaining))
+                break
+            except TimeoutError:
+                response_budget.disconnect_stalled()
+        self._group.abort()
         if self._socket_path is not None:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self._socket_path)

@@ -11,7 +11,7 @@ from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
-from ssod.api.protocol import LoopbackPeer
+from ssod.api.connection_peer import LoopbackPeer
 
 # Do not use /proc/net: ssod's unit sets ProcSubset=pid, and then /proc contains only processes.
 PROC_TCP_TABLES = (Path("/proc/self/net/tcp"), Path("/proc/self/net/tcp6"))

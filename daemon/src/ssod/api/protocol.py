@@ -1,318 +1,341 @@
-"""uvicorn's HTTP protocol with three additions. It identifies the peer. It limits the memory and time for an incomplete request.
-And it has a fast path for some requests, without an ASGI message, a task, or a turn of the event loop. These requests encrypt or
-decrypt one value, or read a cached configuration.
+"""One HTTP/1.1 connection: it passes its requests to the application one at a time, and sends the answers.
 
-See docs/internals/adr/0002-http-stack.md. `scope["peer"]` is a UnixPeer or a TlsPeer, determined once for each connection.
+It limits the time and the memory that a client can take with incomplete requests and unread answers. See
+docs/internals/adr/0002-http-stack.md.
 """
 
+from __future__ import annotations
+
 import asyncio
-import re
-import socket
-import time
-from collections.abc import Callable
-from functools import partial
-from typing import Any, Final, NamedTuple
+from collections import deque
+from collections.abc import Awaitable, Coroutine
+from typing import Any, Final, Protocol, TypeVar
 
-from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
-
+from ssod.api.connection_peer import Peer, identify_unix_peer
+from ssod.api.request_parser import HttpRequest, RequestParser
+from ssod.api.response import Response, serialize_head
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
-from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS, format_byte_size
-from ssod.errors import MalformedRequest, RequestHeadTooLarge, RequestStalled, SsodError
-from ssod.system.peer_process import get_peer_credentials, get_peer_groups, get_peer_unit
-from ssod.system.tls import TlsPeer, identify_tls_peer
-
-# A request takes the fast path only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
-# only briefly.
-MAX_FAST_PATH_LENGTH_DIGITS: Final = 4
-# The Host header: a name or address, perhaps with a port. Programs that use a unix socket may leave it empty.
-_HOST_HEADER_PATTERN: Final = re.compile(rb"[A-Za-z0-9._~!$&'()*+,;=%:\[\]-]*")
-
-# Clients of the OpenBao API use the methods LIST and SCAN, which httptools refuses. Replace them with LINK, which httptools accepts
-# and no client sends.
-_LIST_METHODS: Final = (b"LIST ", b"SCAN ")
-_LIST_METHOD_SUBSTITUTE: Final = b"LINK"
-
-# Some clients, such as Java's, offer HTTP/2 in a plain request. httptools would then treat the body as HTTP/2, but ssod always
-# continues with HTTP/1.1. So rename the header `Upgrade`.
-_UPGRADE_HEADER: Final = re.compile(rb"\r\nupgrade:", re.IGNORECASE)
-_UPGRADE_HEADER_SUBSTITUTE: Final = b"\r\nx-offer:"
-
-# A request with one of these headers may have more data after its head.
-_FRAMING_HEADERS: Final = frozenset({b"transfer-encoding", b"upgrade"})
-_BODY_HEADERS: Final = frozenset({b"transfer-encoding", b"content-length"})
-
-REQUEST_HEAD_TOO_LARGE: Final = RequestHeadTooLarge(
-    f"the path and the headers are larger than {format_byte_size(MAX_REQUEST_HEAD_BYTES)}", next_step="send less"
+from ssod.core.limits import (
+    MAX_BODY_BYTES_WITHOUT_ROLE,
+    MIN_BODY_BYTES_PER_TIMEOUT,
+    REQUEST_STALL_TIMEOUT_SECONDS,
+    format_byte_size,
 )
+from ssod.errors import MalformedRequest, RequestStalled, SsodError
+from ssod.system.tls import identify_tls_peer
+
+# An idle connection is closed after this time. It is long enough for probes and for clients that poll.
+HTTP_KEEP_ALIVE_SECONDS: Final = 75
+
+T = TypeVar("T")
 
 
-class UnixPeer(NamedTuple):
-    """The process that connected, as identified by the kernel. `groups` are its primary and supplementary groups. `unit` is
-    its system unit, if that is known.
-    """
+class HttpApplication(Protocol):
+    def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
+        """Call `connection.send` once, now or later. The request is complete unless its body is large."""
 
-    uid: int
-    groups: frozenset[int] = frozenset()
-    unit: str | None = None
+    def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
+        """The answer to data that is not a valid request."""
 
 
-class LoopbackPeer(NamedTuple):
-    """The user who connected over TCP from this host, as identified by the kernel. None if that is unknown."""
+class ConnectionGroup:
+    """The open connections of a listener, and the tasks that work for them. A task may outlive its connection."""
 
-    uid: int | None
+    def __init__(self) -> None:
+        self.connections: set[HttpConnection] = set()
+        self._tasks: set[asyncio.Task[Any]] = set()
+        self._changed = asyncio.Event()
+
+    def register(self, connection: HttpConnection) -> None:
+        self.connections.add(connection)
+
+    def unregister(self, connection: HttpConnection) -> None:
+        self.connections.discard(connection)
+        self._changed.set()
+
+    def start_task(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        task = asyncio.create_task(coroutine)
+        self._tasks.add(task)
+        task.add_done_callback(self._forget_task)
+        return task
+
+    def _forget_task(self, task: asyncio.Task[Any]) -> None:
+        self._tasks.discard(task)
+        self._changed.set()
+
+    def note_closing(self) -> None:
+        self._changed.set()
+
+    async def wait_until_idle(self) -> None:
+        """Wait until every request has its answer. Call `shutdown` on the connections first."""
+        while self._tasks or any(each.is_busy for each in self.connections):
+            self._changed.clear()
+            await self._changed.wait()
+
+    def abort(self) -> None:
+        for task in list(self._tasks):
+            task.cancel()
+        for connection in list(self.connections):
+            connection.abort()
 
 
-Peer = UnixPeer | TlsPeer | LoopbackPeer
-SendResponse = Callable[[bytes], None]
-
-
-class FastPathRequestState:
-    """The state that uvicorn needs about a request that is answered here, while the answer waits for the audit log."""
-
-    more_body = False
-    response_started = False
-    response_complete = False
-    disconnected = False
-    keep_alive = True
-    message_event = asyncio.Event()  # nobody waits for it
-
-
-def _identify_unix_peer(connection: socket.socket) -> UnixPeer:
-    pid, uid, gid = get_peer_credentials(connection)
-    try:
-        unit = get_peer_unit(connection, pid, time.clock_gettime(time.CLOCK_BOOTTIME))
-    except OSError:  # the process has ended, or /proc hides it
-        unit = None
-    return UnixPeer(uid, get_peer_groups(connection) | {gid}, unit)
-
-
-class HttpConnection(HttpToolsProtocol):
-    """A connection to one of the listeners of ssod."""
+class HttpConnection(asyncio.Protocol):
+    """A connection to one of the listeners of ssod. `peer` is determined once."""
 
     peer: Peer
-    app: Any  # ssod.api.app.App, which this file must not import
-    is_receiving = False
-    # These two numbers limit the head of a request to MAX_REQUEST_HEAD_BYTES. `chunk_bytes` counts the bytes that are being parsed
-    # now, and `parsed_bytes` those that were parsed before. Each part of the body sets both to 0, because this limit is not for the
-    # body.
-    parsed_bytes = chunk_bytes = 0
-    body_progress = 0  # bytes of the body since `deadline` was set
-    previous_hosts: list[bytes] | None = None  # the Host header of the previous request
-    head_error: SsodError | None = None
-    is_last_request = False
-    deadline: asyncio.TimerHandle | None = None
-    # For a request that is answered as soon as it is complete: its route, and its body so far. None for all others.
-    fast_route: Any = None  # ssod.api.app.FastRoute
-    fast_body: bytes = b""
-    handled_fast = False  # whether the data just received had a request for the fast path
-    list_method: str | None = None  # LIST or SCAN, if the request began with it
+    _transport: asyncio.Transport
+
+    def __init__(self, app: HttpApplication, group: ConnectionGroup) -> None:
+        self._app = app
+        self._group = group
+        self._loop = asyncio.get_running_loop()
+        # The requests without an answer, oldest first. The application gets only the first one, and then `_is_handling` is set.
+        self._requests: deque[HttpRequest] = deque()
+        self._parser = RequestParser(self._requests)
+        self._is_handling = False
+        self._is_peer_known = True
+        self._is_last_request = False  # close after the next answer
+        self._is_discarding = False  # the first request is answered, and the rest of its body is dropped
+        self._has_refused = False  # the client has sent something invalid, so nothing more is read
+        self._is_reading_paused = self._is_writing_paused = False
+        self._body_limit = MAX_BODY_BYTES_WITHOUT_ROLE  # reading pauses when more of the first request's body has arrived
+        self._progress: asyncio.Future[None] | None = None
+        self._cancellable: asyncio.Task[Any] | None = None
+        self._stall_timer: asyncio.TimerHandle | None = None
+        self._body_bytes_at_stall_timer = 0
+        self._idle_timer: asyncio.TimerHandle | None = None
+        self._answered_at: float | None = None
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
+        self._transport = transport
         self.peer = self.identify_peer(transport)
-        super().connection_made(transport)
+        self._idle_timer = self._loop.call_later(HTTP_KEEP_ALIVE_SECONDS, self._close_if_idle)
+        self._group.register(self)
         self._start_stall_timer()
 
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
         tls = transport.get_extra_info("ssl_object")
-        if tls is not None:
-            return identify_tls_peer(tls)
-        return _identify_unix_peer(transport.get_extra_info("socket"))
+        return identify_tls_peer(tls) if tls is not None else identify_unix_peer(transport.get_extra_info("socket"))
+
+    def connection_lost(self, _exc: Exception | None) -> None:
+        self._group.unregister(self)
+        self._parser.close()
+        self._close()
+        self._cancel_stall_timer()
+        if self._idle_timer is not None:
+            self._idle_timer.cancel()
+        if self._cancellable is not None:
+            self._cancellable.cancel()
 
     def data_received(self, data: bytes) -> None:
-        self.chunk_bytes = len(data)
-        if not self.is_receiving:
-            if data.startswith(_LIST_METHODS):
-                self.list_method, data = data[:4].decode(), _LIST_METHOD_SUBSTITUTE + data[4:]
-            if b"pgrade:" in data:
-                head, end, body = data.partition(b"\r\n\r\n")
-                data = _UPGRADE_HEADER.sub(_UPGRADE_HEADER_SUBSTITUTE, head) + end + body
-        super().data_received(data)
-        if self.handled_fast:
-            self.handled_fast = False
-            if not self.is_receiving:
+        if self._has_refused:
+            return
+        try:
+            self._parser.feed(data)
+        except SsodError as error:
+            self._refuse_and_close(error)
+        else:
+            if self._parser.is_receiving or not self._requests:  # the latter: only empty lines have arrived
+                self._expect_more_data()
+            elif self._stall_timer is not None:
                 self._cancel_stall_timer()
-                return
-        self.parsed_bytes += self.chunk_bytes
-        if self.parsed_bytes > MAX_REQUEST_HEAD_BYTES:
-            self._refuse_and_close(REQUEST_HEAD_TOO_LARGE)
-        elif not self.is_receiving and self._is_answering():
-            self._cancel_stall_timer()  # the request is complete, and the deadline does not apply to the handler
-        elif self.deadline is None or (self.body_progress >= MIN_BODY_BYTES_PER_TIMEOUT and not self.cycle.response_started):
-            # The data was a part of a request, or only empty lines, which httptools does not report.
+        self._advance()
+
+    def _advance(self) -> None:
+        """Do what is possible now for the first request."""
+        requests = self._requests
+        if not requests or self._transport.is_closing():
+            return
+        request = requests[0]
+        if self._is_handling:
+            self._report_progress()
+            if self._is_discarding:
+                self._discard_body(request)
+        elif self._is_peer_known and not self._is_writing_paused:
+            if b"expect" in request.headers and not request.is_large:
+                self._send_continue(request)
+            if request.is_complete or request.is_large:
+                self._is_handling = True
+                self._app.handle(self, request)
+        if self._is_reading_paused or len(requests) > 1 or not request.is_complete:
+            self._pause_or_resume_reading()
+
+    def _pause_or_resume_reading(self) -> None:
+        """Read no more while a second request waits, or while the first has more of its body than it may have."""
+        requests = self._requests
+        pause = len(requests) > 1 or any(not each.is_complete and len(each.body) > self._body_limit for each in requests)
+        pause = pause or self._has_refused
+        if pause != self._is_reading_paused and not self._transport.is_closing():
+            self._is_reading_paused = pause
+            if pause:
+                self._transport.pause_reading()
+            else:
+                self._transport.resume_reading()
+
+    def _send_continue(self, request: HttpRequest) -> None:
+        if request.headers.pop(b"expect", b"").lower() == b"100-continue" and not self._transport.is_closing():
+            self._transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+
+    async def read_body(self, request: HttpRequest, limit: int) -> None:
+        """Read a large body until it is complete or larger than `limit`. Raises MalformedRequest."""
+        self._body_limit = limit
+        self._send_continue(request)
+        self._pause_or_resume_reading()
+        while not request.is_complete and len(request.body) <= limit:
+            if self._transport.is_closing():
+                raise MalformedRequest("the client disconnected before its request was complete")
+            await self._wait_for_progress()
+
+    async def _wait_for_progress(self) -> None:
+        """Wait until the client has sent or read something, or is gone."""
+        self._progress = self._loop.create_future()
+        await self._progress
+
+    def _report_progress(self) -> None:
+        if self._progress is not None and not self._progress.done():
+            self._progress.set_result(None)
+
+    def start_task(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        """The task goes on if the client disconnects, unless it calls `cancel_on_disconnect`."""
+        return self._group.start_task(coroutine)
+
+    async def cancel_on_disconnect(self, result: Awaitable[T]) -> T:
+        """Wait for a handler that changes nothing. Cancel the present task if the client disconnects."""
+        self._cancellable = asyncio.current_task()
+        if self._cancellable is not None and self._transport.is_closing():
+            self._cancellable.cancel()
+        try:
+            return await result
+        finally:
+            self._cancellable = None
+
+    def send(self, response: Response) -> None:
+        """Answer the request that the application has."""
+        if self._transport.is_closing():
+            return
+        request = self._requests[0]
+        if self._is_last_request or not request.is_complete:
+            request.keep_alive = False
+        head = serialize_head(response, request.keep_alive)
+        body = b"" if request.method == b"HEAD" else response.body
+        if len(body) > RESPONSE_CHUNK_BYTES:
+            self._transport.write(head)
+            self.start_task(self._send_in_chunks(request, body))
+        else:
+            self._transport.write(head + body)
+            self._finish(request)
+
+    async def _send_in_chunks(self, request: HttpRequest, body: bytes) -> None:
+        async def write(part: bytes) -> None:
+            while self._is_writing_paused and not self._transport.is_closing():
+                await self._wait_for_progress()
+            if not self._transport.is_closing():
+                self._transport.write(part)
+
+        await response_budget.send_in_chunks(body, write, self.abort)
+        self._finish(request)
+
+    def _finish(self, request: HttpRequest) -> None:
+        if not request.is_complete:
+            self._is_discarding = True
+            self._discard_body(request)
+            self._pause_or_resume_reading()
+        elif not request.keep_alive:
+            self._close()
+        else:
+            self._requests.popleft()
+            self._is_handling = False
+            self._body_limit = MAX_BODY_BYTES_WITHOUT_ROLE
+            self._answered_at = self._loop.time()
+            if self._requests:
+                self._loop.call_soon(self._advance)  # other connections get their turn first
+
+    def _discard_body(self, request: HttpRequest) -> None:
+        """Read the rest and drop it. Otherwise, a client that first sends its whole body could not read the refusal."""
+        request.body.clear()
+        if request.is_complete:
+            self._close()
+
+    def pause_writing(self) -> None:
+        self._is_writing_paused = True
+
+    def resume_writing(self) -> None:
+        self._is_writing_paused = False
+        self._loop.call_soon(self._advance)
+
+    def _expect_more_data(self) -> None:
+        """Give the client more time only for a body that arrives fast enough, and that is still needed."""
+        received = self._parser.body_bytes - self._body_bytes_at_stall_timer
+        if self._stall_timer is None or (received >= MIN_BODY_BYTES_PER_TIMEOUT and not self._is_discarding):
             self._start_stall_timer()
 
     def _start_stall_timer(self) -> None:
         self._cancel_stall_timer()
-        self.body_progress = 0
-        self.deadline = self.loop.call_later(REQUEST_STALL_TIMEOUT_SECONDS, self._on_stall_timeout)
+        self._body_bytes_at_stall_timer = self._parser.body_bytes
+        self._stall_timer = self._loop.call_later(REQUEST_STALL_TIMEOUT_SECONDS, self._on_stall_timeout)
 
     def _cancel_stall_timer(self) -> None:
-        if self.deadline is not None:
-            self.deadline.cancel()
-            self.deadline = None
-
-    def _is_answering(self) -> bool:
-        return self.cycle is not None and not self.cycle.response_complete
+        if self._stall_timer is not None:
+            self._stall_timer.cancel()
+            self._stall_timer = None
 
     def _on_stall_timeout(self) -> None:
-        if self.flow.read_paused:
+        if self._is_reading_paused:
             self._start_stall_timer()  # this server has stopped reading, so the client cannot send more
-        elif self.is_receiving:
+        elif self._parser.is_receiving:
+            least = format_byte_size(MIN_BODY_BYTES_PER_TIMEOUT)
             self._refuse_and_close(
                 RequestStalled(
-                    f"the request is incomplete, and less than {format_byte_size(MIN_BODY_BYTES_PER_TIMEOUT)} arrived within {REQUEST_STALL_TIMEOUT_SECONDS} s",
+                    f"the request is incomplete, and less than {least} arrived within {REQUEST_STALL_TIMEOUT_SECONDS} s",
                     next_step="send it faster, or in several smaller requests",
                 )
             )
         else:
-            self.transport.abort()  # no request was begun
+            self.abort()  # no request was begun
+
+    def _close_if_idle(self) -> None:
+        """One timer serves all requests of a connection, because a new timer for each would take much of its CPU time."""
+        is_idle = not self._requests and not self._parser.is_receiving
+        idle_seconds = self._loop.time() - self._answered_at if is_idle and self._answered_at is not None else 0
+        if idle_seconds >= HTTP_KEEP_ALIVE_SECONDS:
+            self._close()
+        else:
+            self._idle_timer = self._loop.call_later(HTTP_KEEP_ALIVE_SECONDS - idle_seconds, self._close_if_idle)
 
     def _refuse_and_close(self, error: SsodError) -> None:
-        """Answer an incomplete or invalid request, and then close the connection. If an earlier request is still being answered,
-        close after that answer, and send no second one.
+        """Answer an incomplete or invalid request, and close the connection. If earlier requests still wait for their answers,
+        close after these answers, and send no other one.
         """
-        if self._is_answering() and not self.cycle.more_body:
-            self.cycle.keep_alive = False
-            self.flow.pause_reading()
-        elif not self.transport.is_closing():
-            if not (self._is_answering() and self.cycle.response_started):
-                self.transport.write(self.app.reject_request(self.peer, error))
-            self.transport.close()
+        self._has_refused = True
+        self._cancel_stall_timer()
+        if self._requests and self._requests[0].is_complete:
+            last = next(each for each in reversed(self._requests) if each.is_complete)
+            last.keep_alive = False
+            self._pause_or_resume_reading()
+        elif not self._transport.is_closing():
+            if not self._is_discarding:
+                response = self._app.refuse_invalid_request(self.peer, error)
+                self._transport.write(serialize_head(response, False) + response.body)
+            self._close()
 
-    def on_message_begin(self) -> None:
-        super().on_message_begin()
-        self.is_receiving, self.parsed_bytes = True, 0
-        self.scope["peer"] = self.peer  # type: ignore[typeddict-unknown-key]
-        self.scope["abort"] = self.transport.abort  # type: ignore[typeddict-unknown-key]
-
-    def on_headers_complete(self) -> None:
-        self.head_error = self._request_head_error()
-        if self.head_error is not None:
-            raise self.head_error  # httptools ends the request, and uvicorn calls send_400_response
-        self.fast_route = self._find_fast_route()
-        if self.fast_route is not None:
-            self.fast_body = b""
-            return
-        self._start_asgi_cycle(b"")
-        self.headers = []  # uvicorn adds trailers to this list, and they must not change the headers of the request
-
-    def _request_head_error(self) -> SsodError | None:
-        if self.parsed_bytes + self.chunk_bytes > MAX_REQUEST_HEAD_BYTES and self._request_head_size() > MAX_REQUEST_HEAD_BYTES:
-            return REQUEST_HEAD_TOO_LARGE
-        if self.parser.should_upgrade() and any(name in _BODY_HEADERS and value != b"0" for name, value in self.headers):
-            return MalformedRequest(
-                "a request with a body cannot change the protocol", next_step="let the client use only HTTP/1.1"
-            )
-        hosts = [value for name, value in self.headers if name == b"host"]
-        if hosts == self.previous_hosts:
-            return None
-        if len(hosts) > 1 or (not hosts and self.parser.get_http_version() != "1.0"):
-            return MalformedRequest(f"the request has {len(hosts) or 'no'} Host headers, and must have one")
-        if hosts and _HOST_HEADER_PATTERN.fullmatch(hosts[0]) is None:
-            return MalformedRequest("the Host header is not a valid host name")
-        self.previous_hosts = hosts or None
-        return None
-
-    def _request_head_size(self) -> int:
-        return len(self.url) + sum(len(name) + len(value) + len(": \r\n") for name, value in self.headers)
+    @property
+    def is_busy(self) -> bool:
+        return bool(self._requests) and not self._transport.is_closing()
 
     def shutdown(self) -> None:
-        """Close the connection after its request. A new connection may still send its first request."""
-        idle = self.cycle is None or self.cycle.response_complete
-        if idle and (self.is_receiving or self.cycle is None):
-            self.is_last_request = True  # `deadline` limits how long the request may still take
-        elif idle:
-            self.transport.close()
+        """Close the connection after its requests. A new connection may still send its first request."""
+        if self._requests:
+            last = self._requests[-1]
+            last.keep_alive = False
+        elif self._parser.is_receiving or self._answered_at is None:
+            self._is_last_request = True  # the stall timer limits how long the request may still take
         else:
-            super().shutdown()
+            self._close()
 
-    def _find_fast_route(self) -> Any:
-        """The route that can answer this request on the fast path. The request must be small, and nothing else may be running on
-        this connection.
-        """
-        method = self.parser.get_method()
-        fast_route = self.app.find_fast_route(method, self.url)
-        if (
-            fast_route is None
-            or not (self.cycle is None or self.cycle.response_complete)
-            or not self.parser.should_keep_alive()
-            or self.expect_100_continue
-            or self.flow.write_paused
-        ):
-            return None
-        bodiless = method == b"GET"
-        for name, value in self.headers:
-            if name == b"content-length":
-                return fast_route if not bodiless and len(value) <= MAX_FAST_PATH_LENGTH_DIGITS else None
-            if name in _FRAMING_HEADERS:
-                return None
-        return fast_route if bodiless else None
+    def _close(self) -> None:
+        self._transport.close()
+        self._report_progress()
+        self._group.note_closing()
 
-    def send_400_response(self, _msg: str) -> None:
-        """Refuse data that is not HTTP. The answer is a problem document, as for every other refusal."""
-        self._refuse_and_close(self.head_error or MalformedRequest("this is not an HTTP/1.1 request"))
-
-    def on_body(self, body: bytes) -> None:
-        self.parsed_bytes = self.chunk_bytes = 0
-        self.body_progress += len(body)
-        if self.fast_route is None:
-            super().on_body(body)
-        else:
-            self.fast_body += body
-
-    def on_message_complete(self) -> None:
-        self.is_receiving, self.chunk_bytes = False, 0
-        fast_route, self.fast_route = self.fast_route, None
-        if fast_route is not None:
-            body, self.fast_body = self.fast_body, b""
-            if not self.is_last_request:
-                previous_cycle, cycle = self.cycle, FastPathRequestState()
-                self.cycle = cycle  # type: ignore[assignment]
-                if self.app.handle_fast(fast_route, self.headers, body, self.peer, partial(self._send_fast_response, cycle)):
-                    self.handled_fast = True
-                    return
-                self.cycle = previous_cycle
-            # The handler must wait after all, or this is the last request: let uvicorn handle it from the beginning.
-            self._start_asgi_cycle(body)
-        super().on_message_complete()
-
-    def _send_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
-        if len(answer) > RESPONSE_CHUNK_BYTES:
-            task = self.loop.create_task(self._stream_fast_response(cycle, answer))
-            self.tasks.add(task)
-            task.add_done_callback(self.tasks.discard)
-        else:
-            self._finish_fast_response(cycle, answer)
-
-    async def _stream_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
-        async def write(part: bytes) -> None:
-            if self.flow.write_paused and not cycle.disconnected:
-                await self.flow.drain()
-            if not cycle.disconnected:
-                self.transport.write(part)
-
-        await response_budget.send_in_chunks(answer, write, self.transport.abort)
-        self._finish_fast_response(cycle, b"")
-
-    def _finish_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
-        cycle.response_complete = True
-        if cycle.disconnected:
-            return
-        self.transport.write(answer)
-        if not cycle.keep_alive:
-            self.transport.close()
-        self.on_response_complete()
-
-    def _start_asgi_cycle(self, body: bytes) -> None:
-        super().on_headers_complete()
-        if self.list_method:
-            self.scope["method"], self.list_method = self.list_method, None  # httptools has read LINK (see _LIST_METHODS)
-        if self.is_last_request:
-            self.cycle.keep_alive = False
-        if body:
-            super().on_body(body)
-
-    def connection_lost(self, exc: Exception | None) -> None:
-        super().connection_lost(exc)
-        self._unset_keepalive_if_required()
-        self._cancel_stall_timer()
+    def abort(self) -> None:
+        self._transport.abort()

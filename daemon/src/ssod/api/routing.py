@@ -7,8 +7,8 @@ from typing import Any, TypedDict, TypeVar, Union, Unpack, get_args, get_origin,
 
 import msgspec
 
-from ssod.api.app import HandlerResult, Route
 from ssod.api.bodies import body_decoder
+from ssod.api.handler import HandlerResult, Route
 from ssod.api.route_spec import ErrorClasses, QueryParameter, RouteSpec
 
 Method = TypeVar("Method", bound=Callable[..., HandlerResult | Awaitable[HandlerResult]])
@@ -26,7 +26,7 @@ class RouteOptions(TypedDict, total=False):
     other_answers: Mapping[int, Any]
     max_body_bytes: int
     cancel_on_disconnect: bool
-    fast: bool
+    read_only: bool
 
 
 def route(method: str, path: str, summary: str, action: str, **options: Unpack[RouteOptions]) -> Callable[[Method], Method]:
@@ -43,11 +43,11 @@ def route(method: str, path: str, summary: str, action: str, **options: Unpack[R
             answer = get_args(answer)[0]
         _, *body = hints.values()
         spec: dict[str, Any] = {"answer": None if answer is NoneType else answer, "body": body[0] if body else None, **options}
-        cancel, fast = spec.pop("cancel_on_disconnect", False), spec.pop("fast", False)
+        cancel, read_only = spec.pop("cancel_on_disconnect", False), spec.pop("read_only", False)
         unbound = _with_decoded_body(handler, body[0]) if body else handler
         # Decorators run from the bottom up, and the routes keep the order of the source.
         vars(handler).setdefault("routes", []).insert(
-            0, Route(method, path, unbound, RouteSpec(summary, action, **spec), cancel, fast)
+            0, Route(method, path, unbound, RouteSpec(summary, action, **spec), cancel, read_only)
         )
         return handler
 

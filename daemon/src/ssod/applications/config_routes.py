@@ -5,7 +5,7 @@ from collections.abc import Awaitable
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.request_body import body_too_large_error
 from ssod.api.requests import ConfigBody
 from ssod.api.response import Response
@@ -64,7 +64,6 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
         conditional=True,
         cancel_on_disconnect=True,
-        fast=True,
     )
     def get_config(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path

@@ -8,6 +8,8 @@ from collections.abc import Callable, Container, Mapping
 from datetime import datetime
 from typing import NamedTuple
 
+import msgspec
+
 from ssod.access.authorizer import Permit
 from ssod.applications.config_repository import ConfigRepository
 from ssod.common.cache import Cache, CacheLimits
@@ -40,7 +42,7 @@ class DecryptedConfig(NamedTuple):
     cached_at: datetime | None
 
 
-class ConfigResponse(NamedTuple):
+class ConfigResponse(msgspec.Struct, frozen=True):
     """`body` is None if the caller already has this answer."""
 
     etag: str

@@ -3,7 +3,7 @@
 from collections.abc import Awaitable
 from functools import partial
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import DecryptBatchBody, DecryptBody, EncryptBatchBody, EncryptBody
 from ssod.api.route_spec import (
     APPLICATION_ERRORS,
@@ -27,7 +27,7 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
 
     # Requests for one value are the most frequent ones. To be fast, their handlers use a coroutine only if they must wait.
 
-    @route("POST", "/v1/encrypt", "Encrypt a value", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS), fast=True)
+    @route("POST", "/v1/encrypt", "Encrypt a value", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS), read_only=True)
     def encrypt(self, request: Request, body: EncryptBody) -> schemas.Ciphertext | Awaitable[schemas.Ciphertext]:
         application = self._authorizer.cached_application(body.application)
         if application is None:
@@ -47,7 +47,7 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
         "decrypt",
         problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
-        fast=True,
+        read_only=True,
     )
     def decrypt(self, request: Request, body: DecryptBody) -> schemas.Plaintext | Awaitable[schemas.Plaintext]:
         application = self._authorizer.cached_application(body.application)

@@ -4,7 +4,7 @@ from typing import Any
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import ApplicationBody
 from ssod.api.route_spec import (
     DRY_RUN_PARAMETER,

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.access import Caller

@@ -50,10 +50,10 @@ class AuditLog:
         self._on_problem = on_problem
         self._warn = warn
         self._thread = WorkerThread("ssod-audit")
-        # The lines for the next write, and the future for which their requests wait.
+        # The lines for the next write, and the batch for which their requests wait.
         self._lines: list[AuditLine] = []
         self._batch: AuditBatch | None = None
-        # The future for the lines that the thread is writing now. `_ticks` counts the checks since this write began.
+        # The batch of the lines that the thread is writing now. `_ticks` counts the checks since this write began.
         self._writing: AuditBatch | None = None
         # When the thread has written its lines, or has failed, it sets `_error` (None: no error) and writes to this descriptor.
         # This takes less CPU time than call_soon_threadsafe, which wakes the event loop while the thread still has the GIL.
@@ -78,13 +78,12 @@ class AuditLog:
         return self._file.last_checkpoint
 
     def record(self, call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> None:
-        if self._writing is not None and self._writing.done():  # the disk does not answer, so refuse this request at once
+        if self._writing is not None and self._writing.is_done:  # the disk does not answer, so refuse this request at once
             raise _audit_unavailable_error(self._timeout_problem.message)
         if self._batch is None:
-            loop = asyncio.get_running_loop()
-            self._batch = loop.create_future()
+            self._batch = AuditBatch()
             if self._writing is None:
-                loop.call_soon(self._write_next_batch)
+                asyncio.get_running_loop().call_soon(self._write_next_batch)
         self._lines.append(new_audit_line(call, act, subject, key_id, outcome))
         audit_barrier.track_audit_batch(self._batch)
 
@@ -122,8 +121,8 @@ class AuditLog:
             self._set_problem(AuditProblem(error.detail, blocks_requests=True))
         elif self.problem is not None and self.problem.blocks_requests:
             self._set_problem(None)
-        if not batch.done():
-            batch.set_result(error)
+        if not batch.is_done:
+            batch.finish(error)
         self._log_warnings()
 
     def _check_write_timeout(self) -> None:
@@ -140,10 +139,10 @@ class AuditLog:
     def _fail_pending(self) -> None:
         """The disk does not answer: refuse all requests that wait for it. Their lines may still be written later."""
         self._set_problem(self._timeout_problem)
-        for batch in (self._writing, self._batch):
+        batches, self._lines, self._batch = (self._writing, self._batch), [], None
+        for batch in batches:
             if batch is not None:
-                batch.set_result(_audit_unavailable_error(self._timeout_problem.message))
-        self._lines, self._batch = [], None
+                batch.finish(_audit_unavailable_error(self._timeout_problem.message))
 
     def _log_warnings(self) -> None:
         while self._file.warnings:

@@ -2,6 +2,8 @@
 
 from typing import NamedTuple, Protocol
 
+import msgspec
+
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
@@ -21,7 +23,7 @@ class Clock(Protocol):
     def monotonic(self) -> float: ...
 
 
-class Call(NamedTuple):
+class Call(msgspec.Struct, frozen=True):
     """One request: its caller, and its tracking id. The answer, the audit log and the journal show the same id."""
 
     caller: Caller

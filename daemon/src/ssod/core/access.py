@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass
 from enum import StrEnum
+from functools import lru_cache
+
+import msgspec
 
 from ssod.core.text import split_principals
 from ssod.errors import Forbidden, InvalidValue
@@ -69,8 +71,7 @@ ROLES_BY_RIGHT: dict[str, frozenset[Role]] = {
 }
 
 
-@dataclass(frozen=True, slots=True)
-class Caller:
+class Caller(msgspec.Struct, frozen=True, cache_hash=True):
     """The sender of a request. `principals` are the names under which the sender can have rights. A Unix user has `user:NAME`, and
     `group:NAME` for each group. A certificate has `certificate:NAME`.
     """
@@ -79,8 +80,7 @@ class Caller:
     principals: frozenset[str]
 
 
-@dataclass(frozen=True, slots=True)
-class RoleGrants:
+class RoleGrants(msgspec.Struct, frozen=True, cache_hash=True):
     """The members of each environment-wide role, as principals such as `group:admins`."""
 
     sso_administrators: frozenset[str] = frozenset()
@@ -153,8 +153,9 @@ def _is_role_member(caller: Caller, granted: Collection[str]) -> bool:
     )
 
 
+@lru_cache(maxsize=1024)  # every request asks, and the result depends only on the arguments
 def effective_roles(
-    caller: Caller, grants: RoleGrants, administrators: Collection[str] = (), users: Collection[str] = ()
+    caller: Caller, grants: RoleGrants, administrators: tuple[str, ...] = (), users: tuple[str, ...] = ()
 ) -> frozenset[Role]:
     """The caller's environment-wide roles, and the caller's roles in an application with these `administrators` and `users`."""
     caller_roles = set()

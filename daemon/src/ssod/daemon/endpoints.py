@@ -34,7 +34,7 @@ class ServerEndpoints:
             ),
             tracking_prefix=os.urandom(4).hex(),
             denials=DenialLog(audit, context.node.clock),
-            observe=services.metrics.count_if_refused,
+            on_refusal=services.metrics.count_refusal,
             admit=context.authorizer.require_right_anywhere,
         )
         self.api = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)))

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from ssod.api.app import Route
+from ssod.api.handler import Route
 from ssod.api.response import PROBLEM_URN_PREFIX
 from ssod.api.route_spec import Html
 from ssod.core.access import ROLES_BY_RIGHT, Role

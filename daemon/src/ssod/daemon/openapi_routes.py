@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 
 from ssod import __version__
-from ssod.api.app import Request, Route
+from ssod.api.handler import Request, Route
 from ssod.api.response import Response
 from ssod.api.route_spec import OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from ssod.access.routes import RoleRoutes
-from ssod.api.app import Route
+from ssod.api.handler import Route
 from ssod.applications.config_routes import ConfigRoutes
 from ssod.applications.encryption_routes import EncryptionRoutes
 from ssod.applications.routes import ApplicationRoutes

@@ -1,6 +1,6 @@
 """Routes for exporting and importing the whole store, with ciphertexts instead of values."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES

@@ -1,7 +1,7 @@
 """Routes with which enrolled servers fetch the keyring, and notify each other of a new one."""
 
 from ssod import __version__
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import NoticeBody
 from ssod.api.response import Response
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY, WAIT_PARAMETER

@@ -5,7 +5,7 @@ from typing import cast
 import msgspec
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import LedgerBody, RepairBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route

@@ -1,6 +1,6 @@
 """Routes that make this server the master, or end its mastership."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import ActivateBody, DeactivateBody
 from ssod.api.routing import RouteGroup, route
 from ssod.errors import (

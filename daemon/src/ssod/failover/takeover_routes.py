@@ -1,6 +1,6 @@
 """Routes for takeovers: who could take over from the master, and pauses."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import PauseBody, ResumeBody
 from ssod.api.routing import RouteGroup, route
 from ssod.core.alerts.candidates import Candidate

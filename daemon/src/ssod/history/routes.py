@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import DestroyBody, Empty, RollbackApplicationBody, RollbackBody, UndeleteApplicationBody, VersionNumber
 from ssod.api.response import Response
 from ssod.api.route_spec import APPLICATION_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, ErrorClasses, QueryParameter

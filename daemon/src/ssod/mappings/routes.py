@@ -4,7 +4,7 @@ from typing import Annotated
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import MAX_ITEMS_PER_BATCH, Empty, LoadBody, MappingBody, OwnMappingBody, RedeemBody
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route

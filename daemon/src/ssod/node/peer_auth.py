@@ -1,6 +1,6 @@
 """Identifies an enrolled server by its certificate."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.errors import NotEnrolled
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.system.tls import TlsPeer

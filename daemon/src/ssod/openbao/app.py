@@ -12,9 +12,12 @@ from urllib.parse import unquote
 
 import msgspec
 
-from ssod.api.app import App, AppContext, FastRoute, Request, Route, RouteHandler
-from ssod.api.protocol import Peer, SendResponse
-from ssod.api.request_body import Headers, require_uncompressed_body
+from ssod.api.app import App, AppContext, Target
+from ssod.api.connection_peer import Peer
+from ssod.api.handler import Request, Route, RouteHandler
+from ssod.api.protocol import HttpConnection
+from ssod.api.request_body import require_uncompressed_body
+from ssod.api.request_parser import Headers, HttpRequest, Url
 from ssod.api.response import JSON_CONTENT_TYPE, Response, problem_document, problem_response
 from ssod.api.routing import RouteGroup
 from ssod.errors import Forbidden, NoSuchPath, NotFound, OpenBaoFeatureNotSupported, SsodError
@@ -32,6 +35,8 @@ OPENBAO_CLIENT_HEADERS = frozenset({b"x-vault-request", b"x-vault-token"})
 _SLASH_RUN_PATTERN = re.compile(b"(/|%2[Ff])+")
 # No supported path has more parts, counting the empty one before its first slash.
 _MAX_URL_PATH_SEGMENTS = 7
+
+_LIST_METHODS = frozenset({"LIST", "SCAN"})
 
 # These statuses become 400, which clients read as an error in the request. After a 412, clients would repeat the request.
 _STATUSES_MAPPED_TO_400 = frozenset({409, 412, 415, 421, 422})
@@ -69,22 +74,19 @@ def error_response(error: SsodError, tracking_id: str) -> Response:
         else openbao_error_document(error, tracking_id)
     )
     content = msgspec.json.encode(document)
-    return problem_response(error, tracking_id)._replace(
-        body=content, status=openbao_http_status(error), content_type=JSON_CONTENT_TYPE
-    )
+    return Response(content, openbao_http_status(error), JSON_CONTENT_TYPE, problem_response(error, tracking_id).headers)
 
 
-def reject_unsupported_headers(headers: list[tuple[bytes, bytes]]) -> None:
+def reject_unsupported_headers(headers: Headers) -> None:
     """Raises OpenBaoFeatureNotSupported if a header requests a feature that ssod does not have, and Forbidden for a page in a
     browser.
     """
-    for name, value in headers:
-        if name == b"origin":
-            raise Forbidden("a web site may not use this API", next_step="use a program other than a browser")
-        if name == b"x-vault-namespace" and value.strip(b"/ ") not in {b"", b"root"}:
-            raise OpenBaoFeatureNotSupported("there are no namespaces here", next_step="leave the namespace out")
-        if name == b"x-vault-wrap-ttl" and value.strip(b" 0smh"):
-            raise OpenBaoFeatureNotSupported("answers cannot be wrapped", next_step="ask without a TTL for wrapping")
+    if b"origin" in headers:
+        raise Forbidden("a web site may not use this API", next_step="use a program other than a browser")
+    if headers.get(b"x-vault-namespace", b"").strip(b"/ ") not in {b"", b"root"}:
+        raise OpenBaoFeatureNotSupported("there are no namespaces here", next_step="leave the namespace out")
+    if headers.get(b"x-vault-wrap-ttl", b"").strip(b" 0smh"):
+        raise OpenBaoFeatureNotSupported("answers cannot be wrapped", next_step="ask without a TTL for wrapping")
 
 
 def _with_openbao_header_check(handler: RouteHandler) -> RouteHandler:
@@ -113,17 +115,16 @@ class OpenBaoApp(App):
         guarded = [route._replace(handler=_with_openbao_header_check(route.handler)) for route in routes]
         super().__init__([*guarded, *(each._replace(method="PUT") for each in guarded if each.method == "POST")], context)
 
-    async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
-        if scope["method"] in {"LIST", "SCAN"}:
-            query = b"%b&%b=true" % (scope["query_string"], scope["method"].lower().encode())
-            scope = scope | {"method": "GET", "query_string": query}
-        await super().__call__(scope, receive, send)
+    def _resolve_target(self, method: str, url: Url) -> Target:
+        if method in _LIST_METHODS:
+            method, url = "GET", Url(url.path, url.raw_path, b"%b&%b=true" % (url.query, method.lower().encode()))
+        return super()._resolve_target(method, url)
 
     def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
         response = super()._handle_error(method, path, peer, tracking_id, error)
-        if method == "GET" and isinstance(error, NotFound):
+        if method in {"GET", *_LIST_METHODS} and isinstance(error, NotFound):
             # If a read finds nothing, clients show their own message, and expect none from the server.
-            return response._replace(body=msgspec.json.encode(AbsentRefusal([])))
+            return msgspec.structs.replace(response, body=msgspec.json.encode(AbsentRefusal([])))
         return response
 
     def _find_route(self, method: str, _path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
@@ -153,24 +154,15 @@ class ApiDispatcher:
         self._native = native
         self._openbao = openbao
 
-    def _select_app(self, path: str, headers: Headers) -> App:
+    def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
+        path = request.url.path
         if _OPENBAO_PATH_PATTERN.match(path):
-            return self._native if self._native.has_exact_route(path) else self._openbao
-        # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would think
-        # that the secret does not exist, and continue without it.
-        is_other_engine = not self._native.has_route_prefix(path) and any(name in OPENBAO_CLIENT_HEADERS for name, _ in headers)
-        return self._openbao if is_other_engine else self._native
+            is_native = self._native.has_exact_route(path)
+        else:
+            # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would
+            # think that the secret does not exist, and continue without it.
+            is_native = OPENBAO_CLIENT_HEADERS.isdisjoint(request.headers) or self._native.has_route_prefix(path)
+        (self._native if is_native else self._openbao).handle(connection, request)
 
-    async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
-        await self._select_app(scope["path"], scope["headers"])(scope, receive, send)
-
-    def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
-        return self._native.find_fast_route(method, url) or self._openbao.find_fast_route(method, url)
-
-    def handle_fast(
-        self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: SendResponse
-    ) -> bool:
-        return fast_route.app.handle_fast(fast_route, headers, body, peer, send)
-
-    def reject_request(self, peer: Peer, error: SsodError) -> bytes:
-        return self._native.reject_request(peer, error)
+    def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
+        return self._native.refuse_invalid_request(peer, error)

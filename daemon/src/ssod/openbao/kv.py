@@ -7,7 +7,7 @@ from typing import cast
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.response import Response, encode_json
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, OPEN_TO_ANYBODY, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
@@ -64,7 +64,6 @@ class OpenBaoKvRoutes(KvEngineRoutes):
         "reveal configuration",
         query=(KV_VERSION_PARAMETER,),
         problems=(*APPLICATION_ERRORS, ConfigNotFound, VersionNotFound, *DECRYPT_ERRORS),
-        fast=True,
     )
     def read(self, request: Request) -> ReadResult | Awaitable[ReadResult]:
         """Agents repeat this request all the time. To be fast, it uses a coroutine only if it must wait."""

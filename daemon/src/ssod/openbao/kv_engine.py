@@ -2,7 +2,7 @@
 
 import re
 
-from ssod.api.app import Route
+from ssod.api.handler import Route
 from ssod.openbao.app import OpenBaoRoutes
 
 _KV_ENGINE_PATH_PATTERN = re.compile(r"/v1/kv/\{application\}/(\w+)")

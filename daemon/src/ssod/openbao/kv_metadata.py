@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
 from ssod.applications.config_repository import config_not_found_error

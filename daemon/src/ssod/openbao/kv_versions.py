@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.route_spec import APPLICATION_ERRORS, WRITE_ERRORS
 from ssod.api.routing import route
 from ssod.applications.config_writer import ConfigWriter

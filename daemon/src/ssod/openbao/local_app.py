@@ -2,9 +2,9 @@
 could reach this port.
 """
 
+from ssod.api.connection_peer import LoopbackPeer, Peer
 from ssod.api.loopback_listener import LoopbackApp
-from ssod.api.protocol import LoopbackPeer, Peer
-from ssod.api.request_body import Headers
+from ssod.api.request_parser import Headers
 from ssod.errors import Forbidden, UnknownCaller
 from ssod.openbao.app import OPENBAO_CLIENT_HEADERS, OpenBaoApp
 
@@ -28,13 +28,12 @@ class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
         path = path.replace("//", "/")  # see _OPENBAO_PATH_PATTERN in app.py
         if path in _TOKENLESS_HEALTH_PATHS:
             return
-        names = {name for name, _ in headers}
-        if names.isdisjoint(OPENBAO_CLIENT_HEADERS) and path not in _OPENBAO_LOGIN_PATHS:
+        if OPENBAO_CLIENT_HEADERS.isdisjoint(headers) and path not in _OPENBAO_LOGIN_PATHS:
             raise Forbidden(
                 "the request has neither X-Vault-Request nor X-Vault-Token, and so a web site may have sent it",
                 next_step="give the client any word as its token, such as `none`",
             )
-        if any(name.startswith(_PROXY_HEADERS) for name in names):
+        if any(name.startswith(_PROXY_HEADERS) for name in headers):
             raise Forbidden(
                 "the request came through a proxy, which hides who sent it",
                 next_step="let the client connect directly: set no_proxy=127.0.0.1,localhost",

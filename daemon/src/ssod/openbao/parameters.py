@@ -7,8 +7,8 @@ from urllib.parse import parse_qsl
 
 import msgspec
 
-from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
+from ssod.api.handler import Request, Route
 from ssod.errors import MSGSPEC_DECODE_ERRORS, MalformedRequest, OpenBaoFeatureNotSupported
 from ssod.openbao import schemas
 

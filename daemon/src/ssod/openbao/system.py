@@ -3,7 +3,7 @@
 from datetime import timedelta
 
 from ssod import __version__
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
@@ -113,7 +113,7 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
         )
         name, default = ("sealedcode", 503) if sealed else ("activecode", 200)
         status = requested_status(name, request.query.get(name), default)
-        return json_response(health)._replace(status=status)
+        return json_response(health, status)
 
     @route("GET", "/v1/sys/init", "Whether there is a master secret", OPEN_TO_ANYBODY)
     def init_status(self, _request: Request) -> schemas.Initialized:

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import msgspec
 
-from ssod.api.app import Request, Route
+from ssod.api.handler import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS
 from ssod.api.routing import handle_after_prerequisite, route
@@ -57,7 +57,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
         "encrypt",
         body=schemas.TransitEncryptBody,
         problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS, InvalidValue),
-        fast=True,
+        read_only=True,
     )
     def encrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
@@ -87,7 +87,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
         body=schemas.TransitDecryptBody,
         problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS, InvalidValue),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
-        fast=True,
+        read_only=True,
     )
     def decrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
@@ -223,6 +223,6 @@ def _transit_batch_answer(
     if not failed:
         return answer
     if failed < len(results) and partial_failure_status != HTTPStatus.BAD_REQUEST:
-        return json_response(answer)._replace(status=partial_failure_status)
+        return json_response(answer, partial_failure_status)
     refusal = openbao_error_document(InvalidValue(f"{failed} of {len(results)} values were refused"), request.call.tracking_id)
     return Response(msgspec.json.encode(msgspec.structs.asdict(refusal) | {"data": answer.data}), HTTPStatus.BAD_REQUEST)

@@ -1,6 +1,6 @@
 """The route that checks and adopts the rows of the SSO database."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import AdoptBody
 from ssod.api.routing import RouteGroup, route
 from ssod.errors import InvalidValue, VersionConflict

@@ -5,7 +5,7 @@ from typing import Any, cast
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import Empty, PruneBody, RenewBody, SwitchBody
 from ssod.api.routing import RouteGroup, route
 from ssod.core.history import EntryKind

@@ -2,7 +2,7 @@
 
 from typing import cast
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import BackupBody, CompareBody, DistributeBody, Empty, RestoreBody, VerifyBody
 from ssod.api.routing import RouteGroup, route
 from ssod.db.records import BackupRecord, Environment

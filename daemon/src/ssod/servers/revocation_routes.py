@@ -1,6 +1,6 @@
 """Routes for the certificates that every server refuses."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import RevocationBody
 from ssod.api.routing import RouteGroup, route
 from ssod.db.records import Certificate

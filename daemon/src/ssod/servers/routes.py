@@ -1,6 +1,6 @@
 """Routes that list, enrol and remove servers."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import ServerBody
 from ssod.api.routing import RouteGroup, route
 from ssod.core.names import require_valid_name

@@ -1,6 +1,6 @@
 """Routes for snapshots, and those with which a standby gets its copies."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import SnapshotPartBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY, OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route

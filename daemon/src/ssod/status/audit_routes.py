@@ -1,6 +1,6 @@
 """The route that returns where the audit log of this server ends."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.routing import RouteGroup, route
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.status import AuditHead

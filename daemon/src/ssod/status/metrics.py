@@ -207,9 +207,8 @@ class Metrics:
     def count_crypto_operations(self, operation: str, values: int) -> None:
         self._values[operation] += values
 
-    def count_if_refused(self, _path: str, error: SsodError | None) -> None:
-        if error is not None:
-            self._refusals.labels(error.problem).inc()
+    def count_refusal(self, error: SsodError) -> None:
+        self._refusals.labels(error.problem).inc()
 
     def count_event_delivery(self, delivered: bool) -> None:
         (self._events_delivered if delivered else self._events_failed).inc()

@@ -1,6 +1,6 @@
 """The status page, and the document that it polls."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.response import Response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, Html
 from ssod.api.routing import RouteGroup, route

@@ -1,6 +1,6 @@
 """Routes with which one server returns the state of all servers."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import LookBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route

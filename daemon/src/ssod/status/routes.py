@@ -1,6 +1,6 @@
 """Routes that anybody may use, and the self-test and refresh of one server."""
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import Empty
 from ssod.api.response import Response, encode_json
 from ssod.api.route_spec import ENCRYPT_ERRORS, OPEN_TO_ANYBODY
@@ -87,5 +87,5 @@ class StatusRoutes(ServiceBase, RouteGroup):
     @route("GET", "/metrics", "Prometheus metrics", OPEN_TO_ANYBODY, answer=str)
     async def metrics(self, request: Request) -> Response:
         await self._audit.check_writable()
-        content, content_type = self._metrics.render((request.header(b"accept") or b"").decode("latin-1"))
+        content, content_type = self._metrics.render(request.headers.get(b"accept", b"").decode("latin-1"))
         return Response(content, content_type=content_type.encode())

@@ -7,13 +7,42 @@ example before you ask another server.
 """
 
 import asyncio
+from collections.abc import Callable
 from contextvars import ContextVar
+from typing import TypeVarTuple
 
 from ssod.errors import AuditUnavailable
+from ssod.system import log
 
-# Some audit lines that are written together. The result is None when they are in the file, or the error if they could not be
-# written.
-AuditBatch = asyncio.Future[AuditUnavailable | None]
+Arguments = TypeVarTuple("Arguments")
+
+
+class AuditBatch:
+    """Some audit lines that are written together. When it `is_done`, they are in the file, or `error` says why not.
+
+    This is not a Future, because a Future needs a turn of the event loop for each request that waits.
+    """
+
+    __slots__ = ("_waiters", "error", "is_done")
+
+    def __init__(self) -> None:
+        self.is_done = False
+        self.error: AuditUnavailable | None = None
+        self._waiters: list[tuple[Callable[..., object], tuple[object, ...]]] = []
+
+    def call_when_done(self, callback: Callable[[*Arguments], object], *arguments: *Arguments) -> None:
+        """Use this only before the batch is done."""
+        self._waiters.append((callback, arguments))
+
+    def finish(self, error: AuditUnavailable | None) -> None:
+        self.is_done, self.error = True, error
+        waiters, self._waiters = self._waiters, []
+        for callback, arguments in waiters:
+            try:
+                callback(*arguments)
+            except Exception as defect:  # the other requests must still get their answers
+                log.log_internal_error("audit", defect)
+
 
 _REQUEST_AUDIT_BATCHES: ContextVar[list[AuditBatch] | None] = ContextVar("audit_lines", default=None)
 
@@ -41,11 +70,12 @@ async def wait_for_audit_lines() -> None:
     later call.
     """
     for batch in tuple(_REQUEST_AUDIT_BATCHES.get() or ()):
-        if not batch.done():
-            await asyncio.wait({batch})  # `wait` does not cancel the batch if this request is cancelled: others need it
-        error = batch.result()
-        if error is not None:
-            raise AuditUnavailable(error.detail, next_step=error.next_step)
+        if not batch.is_done:
+            done = asyncio.Event()
+            batch.call_when_done(done.set)
+            await done.wait()
+        if batch.error is not None:
+            raise AuditUnavailable(batch.error.detail, next_step=batch.error.next_step)
 
 
 def forget_audit_batches() -> None:

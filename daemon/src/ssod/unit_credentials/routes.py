@@ -4,7 +4,7 @@ unit_credentials/socket.py.
 
 import msgspec
 
-from ssod.api.app import Request
+from ssod.api.handler import Request
 from ssod.api.requests import UnitCredentialBody
 from ssod.api.route_spec import DRY_RUN_PARAMETER
 from ssod.api.routing import RouteGroup, route

@@ -6,7 +6,9 @@ the key and the nonce.
 
 import binascii
 import struct
-from typing import NamedTuple
+from collections.abc import Callable, Sequence
+
+import msgspec
 
 from ssod.core.crypto.aead import NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
 from ssod.errors import CiphertextRejected
@@ -17,6 +19,7 @@ CIPHERTEXT_PREFIX = "hf1."
 ENVELOPE_HEADER_BYTES = 1 + KEY_ID_BYTES
 MIN_ENVELOPE_BYTES = ENVELOPE_HEADER_BYTES + NONCE_BYTES + TAG_BYTES
 
+_NONCE_END = ENVELOPE_HEADER_BYTES + NONCE_BYTES
 _ENVELOPE_VERSION_BYTE = bytes([ENVELOPE_VERSION])
 _pack_length = struct.Struct(">I").pack
 _BASE64_TO_BASE64URL = bytes.maketrans(b"+/", b"-_")
@@ -33,7 +36,7 @@ _VALID_BASE64URL_ENDINGS = (
 )
 
 
-class CiphertextPlace(NamedTuple):
+class CiphertextPlace(msgspec.Struct, frozen=True):
     """Where a value is stored. A ciphertext that is moved to another place cannot be decrypted."""
 
     application: str
@@ -44,15 +47,23 @@ class CiphertextPlace(NamedTuple):
 
 def place_to_associated_data(place: CiphertextPlace) -> bytes:
     """A place as bytes: for each part, its length (32 bits, big-endian) and its UTF-8 text."""
-    application, kind, name, field = place
-    a, k, n, f = application.encode(), kind.encode(), name.encode(), field.encode()
+    a, k, n, f = place.application.encode(), place.kind.encode(), place.name.encode(), place.field.encode()
     return b"".join((_pack_length(len(a)), a, _pack_length(len(k)), k, _pack_length(len(n)), n, _pack_length(len(f)), f))
 
 
-def seal_envelope(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, plaintext: bytes) -> bytes:
-    """Encrypt. Returns the version (1 byte), the key id (16 bytes), the nonce (24 bytes), and the ciphertext with its tag."""
+def seal_envelopes(
+    cipher: Xaes256Gcm, key_id: bytes, nonces: bytes, place: CiphertextPlace, plaintexts: Sequence[bytes]
+) -> list[bytes]:
+    """Encrypt. `nonces` has 24 bytes for each value. An envelope is the version (1 byte), the key id (16 bytes), the nonce, and the
+    ciphertext with its tag.
+    """
     header = _ENVELOPE_VERSION_BYTE + key_id
-    return header + nonce + cipher.seal(nonce, plaintext, header + associated)
+    associated, envelopes, at = header + place_to_associated_data(place), [], 0
+    for plaintext in plaintexts:
+        nonce = nonces[at : at + NONCE_BYTES]
+        envelopes.append(header + nonce + cipher.seal(nonce, plaintext, associated))
+        at += NONCE_BYTES
+    return envelopes
 
 
 def is_envelope(content: bytes) -> bool:
@@ -68,17 +79,23 @@ def read_envelope_key_id(envelope: bytes) -> bytes:
     return envelope[1:ENVELOPE_HEADER_BYTES]
 
 
-def open_envelope(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
-    """Return the plaintext. Raises CiphertextRejected if the envelope was altered, or belongs to another place."""
-    header = envelope[:ENVELOPE_HEADER_BYTES]
-    nonce = envelope[ENVELOPE_HEADER_BYTES : ENVELOPE_HEADER_BYTES + NONCE_BYTES]
+def open_envelopes(find_cipher: Callable[[bytes], Xaes256Gcm], place: CiphertextPlace, envelopes: Sequence[bytes]) -> list[bytes]:
+    """Return the plaintexts. `find_cipher` gets a key id. Raises CiphertextRejected if an envelope was altered, or belongs to
+    another place.
+    """
+    place_bytes, header, plaintexts = place_to_associated_data(place), None, []
     try:
-        return cipher.open(nonce, envelope[ENVELOPE_HEADER_BYTES + NONCE_BYTES :], header + associated)
+        for envelope in envelopes:
+            if envelope[:ENVELOPE_HEADER_BYTES] != header or len(envelope) < MIN_ENVELOPE_BYTES:
+                cipher, header = find_cipher(read_envelope_key_id(envelope)), envelope[:ENVELOPE_HEADER_BYTES]
+                associated = header + place_bytes
+            plaintexts.append(cipher.open(envelope[ENVELOPE_HEADER_BYTES:_NONCE_END], envelope[_NONCE_END:], associated))
     except DecryptionFailed:
         raise CiphertextRejected(
             "the ciphertext was altered, or belongs to another application, context, name or field",
             next_step="decrypt it with the same application and context that it was encrypted with",
         ) from None
+    return plaintexts
 
 
 def envelope_to_text(envelope: bytes, prefix: str = CIPHERTEXT_PREFIX) -> str:

@@ -51,16 +51,12 @@ class MasterSecret:
         """A known text, encrypted with this secret. The database has such a text for each secret, so that servers can check whether
         a keyring has the right secrets.
         """
-        place = envelope.place_to_associated_data(_canary_place(self.id))
-        return envelope.seal_envelope(self.cipher, self.id, random(NONCE_BYTES), place, CANARY_TEXT)
+        return envelope.seal_envelopes(self.cipher, self.id, random(NONCE_BYTES), _canary_place(self.id), (CANARY_TEXT,))[0]
 
     def can_open_canary(self, canary: bytes) -> bool:
         try:
-            place = envelope.place_to_associated_data(_canary_place(self.id))
-            return (
-                envelope.read_envelope_key_id(canary) == self.id
-                and envelope.open_envelope(self.cipher, place, canary) == CANARY_TEXT
-            )
+            (text,) = envelope.open_envelopes(lambda _: self.cipher, _canary_place(self.id), (canary,))
+            return envelope.read_envelope_key_id(canary) == self.id and text == CANARY_TEXT
         except CiphertextRejected:
             return False
 
@@ -161,25 +157,20 @@ class Keyring:
         return self.encrypt_many(place, (plaintext,), random)[0]
 
     def encrypt_many(self, place: CiphertextPlace, plaintexts: Sequence[bytes], random: RandomBytesSource) -> list[bytes]:
-        cipher, name = self.current.cipher, self.current.id
-        associated = envelope.place_to_associated_data(place)
-        nonces, at, sealed = random(NONCE_BYTES * len(plaintexts)), 0, []
-        for plaintext in plaintexts:
-            sealed.append(envelope.seal_envelope(cipher, name, nonces[at : at + NONCE_BYTES], associated, plaintext))
-            at += NONCE_BYTES
-        return sealed
+        return envelope.seal_envelopes(
+            self.current.cipher, self.current.id, random(NONCE_BYTES * len(plaintexts)), place, plaintexts
+        )
 
     def decrypt(self, place: CiphertextPlace, sealed: bytes) -> bytes:
         """Decrypt with the secret that the envelope names. Raises UnknownKeyId, CiphertextRejected."""
-        return self.decrypt_many(place, (sealed,))[0]
+        return envelope.open_envelopes(self._find_cipher, place, (sealed,))[0]
 
     def decrypt_many(self, place: CiphertextPlace, sealed: Sequence[bytes]) -> list[bytes]:
         """Decrypt several values, or raise the first error."""
-        associated = envelope.place_to_associated_data(place)
-        return [
-            envelope.open_envelope(self.require_secret(envelope.read_envelope_key_id(each)).cipher, associated, each)
-            for each in sealed
-        ]
+        return envelope.open_envelopes(self._find_cipher, place, sealed)
+
+    def _find_cipher(self, name: bytes) -> Xaes256Gcm:
+        return self.require_secret(name).cipher
 
     def failed_canaries(self, canaries: Mapping[bytes, bytes], pruned: Collection[bytes] = ()) -> list[str]:
         """A sentence for each canary in the database that this keyring cannot decrypt. The keyring may lack `pruned` secrets."""

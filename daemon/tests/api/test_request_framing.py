@@ -1,4 +1,4 @@
-"""A request for a single value is answered at once, without its own task. All other requests are handled in the normal way."""
+"""A request gets its answer however it arrives: whole, in pieces, in chunks, or together with others."""
 
 from __future__ import annotations
 
@@ -91,6 +91,6 @@ def test_answer_to_head_has_no_body(m1: Server) -> None:
 
 
 def test_encrypt_request_for_an_unknown_application_is_refused(m1: Server) -> None:
-    """This request must wait for the database, so it is handled in the normal way and not at once."""
+    """This request must wait for the database, so it gets a task."""
     body = VALUE.replace(b'"app"', b'"nobody-knows"')
     assert b"application-not-found" in exchange(m1, request("/v1/encrypt", body))

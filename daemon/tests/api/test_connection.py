@@ -1,0 +1,152 @@
+"""A connection ends when it should, and a client cannot make it hold more than a few requests or answers."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+
+import pytest
+from apps import MemoryTransport, create_app
+from skipping_loop import run
+
+from ssod.api.handler import Request, Route
+from ssod.api.protocol import HTTP_KEEP_ALIVE_SECONDS
+from ssod.api.response import Response
+from ssod.api.response_stream import RESPONSE_CHUNK_BYTES
+from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
+from ssod.core.access import Caller
+from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, REQUEST_STALL_TIMEOUT_SECONDS
+
+SPEC = RouteSpec("Any", OPEN_TO_ANYBODY, str)
+SLOW_SECONDS = 3 * HTTP_KEEP_ALIVE_SECONDS
+LARGE_BYTES = 3 * RESPONSE_CHUNK_BYTES
+
+
+def get(path: str, headers: bytes = b"") -> bytes:
+    return b"GET %b HTTP/1.1\r\nHost: x\r\n%b\r\n" % (path.encode(), headers)
+
+
+class Client(MemoryTransport):
+    """`finished` counts the slow handlers that have run to their end."""
+
+    def __init__(self) -> None:
+        self.finished = 0
+        routes = [
+            Route("GET", "/now", lambda _: Response(b"now"), SPEC),
+            Route("GET", "/large", lambda _: Response(bytes(LARGE_BYTES)), SPEC),
+            Route("GET", "/slow", self._answer_slowly, SPEC),
+            Route("GET", "/watch", self._answer_slowly, SPEC, cancel_on_disconnect=True),
+        ]
+        super().__init__(create_app(routes, SimpleNamespace(resolve_cached=lambda _: Caller("user:alice", frozenset()))))
+
+    async def _answer_slowly(self, _request: Request) -> Response:
+        await asyncio.sleep(SLOW_SECONDS)
+        self.finished += 1
+        return Response(b"slow")
+
+    @property
+    def answers(self) -> int:
+        return self.received.count(b"HTTP/1.1 200 ")
+
+
+@pytest.mark.parametrize("sent", [b"", b"\r\n"])
+def test_connection_without_a_request_is_closed(sent: bytes) -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(sent, REQUEST_STALL_TIMEOUT_SECONDS - 1)
+        assert not client.is_closing()
+        await client.send(sent, 2)
+        assert (client.is_closing(), client.received) == (True, b"")
+
+    run(scenario)
+
+
+@pytest.mark.parametrize(("path", "seconds"), [("/now", 0), ("/slow", SLOW_SECONDS)])
+def test_idle_time_counts_from_the_last_answer(path: str, seconds: float) -> None:
+    async def scenario() -> None:
+        client = Client()
+        for _ in range(3):
+            await client.send(get(path), seconds + HTTP_KEEP_ALIVE_SECONDS - 1)
+        assert (client.answers, client.is_closing()) == (3, False)
+        await asyncio.sleep(2)
+        assert client.is_closing()
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+@pytest.mark.parametrize(("path", "finished"), [("/slow", 1), ("/watch", 0)])
+def test_disconnect_cancels_only_a_handler_that_allows_it(path: str, finished: int, is_running: bool) -> None:
+    async def scenario() -> None:
+        client = Client()
+        client.server.data_received(get(path))
+        if is_running:
+            await asyncio.sleep(1)
+        client.close()
+        await client.group.wait_until_idle()
+        assert (client.finished, client.received) == (finished, b"")
+
+    assert run(scenario) == pytest.approx(SLOW_SECONDS if finished else int(is_running), abs=0.1)
+
+
+def test_reading_pauses_while_pipelined_requests_wait() -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/slow") + get("/now") * 5000, 1)
+        assert (client.answers, client.is_paused) == (0, True)
+        await asyncio.sleep(SLOW_SECONDS)
+        assert (client.answers, client.is_paused) == (5001, False)
+        assert client.received.index(b"slow") < client.received.index(b"now")
+
+    run(scenario)
+
+
+def test_client_that_reads_nothing_gets_no_more_answers() -> None:
+    async def scenario() -> None:
+        client = Client()
+        client.server.pause_writing()
+        await client.send(get("/now") * 3, 1)
+        assert (client.answers, client.is_paused) == (0, True)
+        client.server.resume_writing()
+        await asyncio.sleep(1)
+        assert (client.answers, client.is_paused) == (3, False)
+
+    run(scenario)
+
+
+def test_large_answer_waits_until_the_client_reads() -> None:
+    async def scenario() -> None:
+        client = Client()
+        client.server.data_received(get("/large") + get("/now"))
+        client.server.pause_writing()
+        await asyncio.sleep(1)
+        assert len(client.received) < RESPONSE_CHUNK_BYTES
+        client.server.resume_writing()
+        await asyncio.sleep(1)
+        assert bytes(LARGE_BYTES) + b"HTTP/1.1 200 " in client.received
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("sent_before", [0, 10, None], ids=["new", "within the head", "while it is handled"])
+def test_shutdown_closes_the_connection_after_its_request(sent_before: int | None) -> None:
+    async def scenario() -> None:
+        client, request = Client(), get("/slow")
+        before = request[:sent_before]
+        await client.send(before, 1)
+        client.server.shutdown()
+        await client.send(request.removeprefix(before))
+        await client.group.wait_until_idle()
+        assert (client.answers, client.is_closing()) == (1, True)
+        assert b"\r\nconnection: close\r\n" in client.received
+
+    run(scenario)
+
+
+def test_repeated_headers_count_for_the_size_of_the_head() -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/now", b"X-Any: x\r\n" * (MAX_REQUEST_HEAD_BYTES // 10 + 1)))
+        assert client.received.startswith(b"HTTP/1.1 431 ")
+
+    run(scenario)
