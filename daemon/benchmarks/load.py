@@ -35,6 +35,7 @@ class Target:
     path: str
     body: Path | None
     headers: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    connections: int = CONNECTIONS
 
 
 class LoadFailed(Exception):
@@ -56,7 +57,7 @@ def load(target: Target, requests: int) -> Run:
 def _load(target: Target, requests: int, log: Path) -> Run:
     posted = {"content-type": "application/json"} if target.body is not None else {}
     headers = {**posted, **target.headers}
-    command = ["taskset", "-c", str(LOAD_CPU), "h2load", "--h1", "-t1", f"-c{CONNECTIONS}", f"-n{requests}"]
+    command = ["taskset", "-c", str(LOAD_CPU), "h2load", "--h1", "-t1", f"-c{target.connections}", f"-n{requests}"]
     command += ["-B", f"unix:{target.socket}", "--log-file", str(log)]
     command += ["-d", str(target.body)] if target.body is not None else []
     command += [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]

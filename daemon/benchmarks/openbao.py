@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import json
 import subprocess
 import sys
@@ -49,14 +50,14 @@ class OpenBao:
 
 
 @contextlib.contextmanager
-def started(cache: Path, root: Path) -> Iterator[OpenBao]:
+def started(cache: Path, root: Path, more_config: str = "") -> Iterator[OpenBao]:
     """An unsealed OpenBao with raft storage, the transit engine with one key (aes256-gcm96), and the KV engine version 2.
 
-    It has no audit device. It runs on one CPU, like ssod.
+    It has no audit device, and its token is the root token. It runs on one CPU, like ssod.
     """
     binary, socket, config = fetch(cache), root / "bao.sock", root / "bao.hcl"
     port, cluster_port = free_port(), free_port()
-    (root / "bao").mkdir()
+    (root / "bao").mkdir(parents=True)
     config.write_text(
         f"""
 storage "raft" {{
@@ -76,6 +77,7 @@ listener "unix" {{
 }}
 api_addr = "http://127.0.0.1:{port}"
 cluster_addr = "https://127.0.0.1:{cluster_port}"
+{more_config}
 """
     )
     log = root / "bao.log"
@@ -96,6 +98,17 @@ cluster_addr = "https://127.0.0.1:{cluster_port}"
         bao.call("POST", "/v1/transit/keys/benchmark", {})
         bao.call("POST", "/v1/sys/mounts/kv", {"type": "kv", "options": {"version": "2"}})
         yield bao
+
+
+@contextlib.contextmanager
+def started_with_audit_log(cache: Path, root: Path) -> Iterator[OpenBao]:
+    """Like `started`, but as people run it: it writes an audit log, and its token has only the rights of a policy."""
+    log = root / "bao-audit.log"
+    with started(cache, root, f'audit "file" "log" {{\n  options {{\n    file_path = "{log}"\n  }}\n}}') as bao:
+        bao.call("PUT", "/v1/sys/policies/acl/program", {"policy": 'path "transit/*" { capabilities = ["update"] }'})
+        token = bao.call("POST", "/v1/auth/token/create", {"policies": ["program"]})["auth"]["client_token"]
+        assert b"auth/token/create" in log.read_bytes(), "OpenBao writes no audit log"
+        yield dataclasses.replace(bao, token=token)
 
 
 def _active(bao: OpenBao) -> bool:

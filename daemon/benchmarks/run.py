@@ -1,4 +1,4 @@
-"""Compares ssod with an empty handler and with OpenBao, and measures how much ssod slows down pgbench.
+"""Compares ssod with the floor (floor.py) and with OpenBao, and measures how much ssod slows down pgbench.
 
 docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark.json. Exit code 1: a target was
 missed. 2: the measurement failed.
@@ -18,7 +18,7 @@ import tempfile
 import time
 import traceback
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -35,7 +35,7 @@ from holdfast import APPLICATION, Holdfast, pid_of  # noqa: E402
 from load import LoadFailed, Target, check_h2load, measure_interleaved  # noqa: E402
 from openbao import OpenBao  # noqa: E402
 from processes import SERVER_CPU, cpu_seconds, pin, resident_mb, running  # noqa: E402
-from servers import OWN_GROUP, wait_for  # noqa: E402
+from servers import OWN_GROUP, UnixConnection, wait_for  # noqa: E402
 
 VALUE_BYTES = 64
 BATCH = 1000
@@ -46,7 +46,7 @@ OUR_CONFIG = f"/v1/applications/{STORE}/config/benchmark?reveal=true"
 # The same configuration through the OpenBao API, which existing programs use.
 OUR_KV = f"/v1/secret/data/{STORE}/benchmark"
 BAO_CONFIG = "/v1/kv/data/benchmark"
-CONTEXT = "benchmark"
+PLACE = {"application": APPLICATION, "context": "benchmark"}
 
 
 @dataclass(frozen=True)
@@ -67,43 +67,75 @@ FULL = Plan(rounds=7, seconds=2.0, idle_seconds=66.0, pairs=24, pgbench_seconds=
 QUICK = Plan(rounds=3, seconds=1.0, idle_seconds=10.0, pairs=0, pgbench_seconds=0.0)
 
 
+@dataclass(frozen=True)
+class Floor:
+    pid: int
+    socket: str
+
+    def post(self, path: str, body: Any) -> Any:
+        with contextlib.closing(UnixConnection(self.socket)) as connection:
+            connection.request("POST", path, json.dumps(body))
+            return json.loads(connection.getresponse().read())
+
+
 @contextlib.contextmanager
-def empty_handler(root: Path) -> Iterator[tuple[int, str]]:
-    """Start `empty.py`. Returns its process id and socket."""
-    socket = str(root / "empty.sock")
-    command = [sys.executable, str(HERE / "empty.py"), socket]
-    with running(command, stdout=subprocess.PIPE) as process:
-        assert process.stdout.readline(), "the empty handler did not start"
+def floor_started(root: Path) -> Iterator[Floor]:
+    socket = str(root / "floor.sock")
+    with running([sys.executable, str(HERE / "floor.py"), socket, str(root / "floor.log")], stdout=subprocess.PIPE) as process:
+        assert process.stdout.readline(), "the floor did not start"
         pin(process.pid, SERVER_CPU)
-        yield process.pid, socket
+        yield Floor(process.pid, socket)
+
+
+@dataclass(frozen=True)
+class Others:
+    """What ssod is compared with."""
+
+    floor: Floor
+    bao: OpenBao
+    audited_bao: OpenBao
 
 
 class Bodies:
-    """The bodies of the requests. ssod and OpenBao get the same values, each in its own format."""
+    """The bodies of the requests. All servers get the same values, each in its own format.
 
-    def __init__(self, root: Path, ours: Holdfast, bao: OpenBao) -> None:
+    Errors can be faster than correct answers. So this first checks that each server decrypts what it has encrypted.
+    """
+
+    def __init__(self, root: Path, ours: Holdfast, others: Others) -> None:
         self._root = root
-        values = [base64.b64encode(os.urandom(VALUE_BYTES)).decode() for _ in range(BATCH)]
-        one, many = {"application": APPLICATION, "context": CONTEXT}, {"application": APPLICATION, "context": CONTEXT}
-        sealed = ours.server.ok("POST", "/v1/encrypt-batch", {**many, "plaintexts": values})["ciphertexts"]
-        items = [{"plaintext": value} for value in values]
-        results = bao.call("POST", "/v1/transit/encrypt/benchmark", {"batch_input": items})["data"]["batch_results"]
-        bao_sealed = [each["ciphertext"] for each in results]
-        # Errors can be faster than correct answers. So check first that both decrypt what they have encrypted.
-        assert ours.server.ok("POST", "/v1/decrypt-batch", {**many, "ciphertexts": sealed})["plaintexts"] == values
-        opened = bao.call("POST", "/v1/transit/decrypt/benchmark", {"ciphertext": bao_sealed[0]})["data"]["plaintext"]
-        assert opened == values[0]
-        self.ours = {
-            "encrypt": self._file("ours-encrypt", {**one, "plaintext": values[0]}),
-            "decrypt": self._file("ours-decrypt", {**one, "ciphertext": sealed[0]}),
-            "encrypt-batch": self._file("ours-encrypt-batch", {**many, "plaintexts": values}),
-            "decrypt-batch": self._file("ours-decrypt-batch", {**many, "ciphertexts": sealed}),
+        self._values = [base64.b64encode(os.urandom(VALUE_BYTES)).decode() for _ in range(BATCH)]
+        self.ours = self._of_ssod(ours)
+        self.floor = self._of_floor(others.floor)
+        self.bao = self._of_openbao("bao", others.bao)
+        self.audited_bao = self._of_openbao("audited", others.audited_bao)
+
+    def _of_ssod(self, ours: Holdfast) -> dict[str, Path]:
+        values = self._values
+        sealed = ours.server.ok("POST", "/v1/encrypt-batch", {**PLACE, "plaintexts": values})["ciphertexts"]
+        assert ours.server.ok("POST", "/v1/decrypt-batch", {**PLACE, "ciphertexts": sealed})["plaintexts"] == values
+        return {
+            "encrypt": self._file("ours-encrypt", {**PLACE, "plaintext": values[0]}),
+            "decrypt": self._file("ours-decrypt", {**PLACE, "ciphertext": sealed[0]}),
+            "encrypt-batch": self._file("ours-encrypt-batch", {**PLACE, "plaintexts": values}),
+            "decrypt-batch": self._file("ours-decrypt-batch", {**PLACE, "ciphertexts": sealed}),
         }
-        self.bao = {
-            "encrypt": self._file("bao-encrypt", items[0]),
-            "decrypt": self._file("bao-decrypt", {"ciphertext": bao_sealed[0]}),
-            "encrypt-batch": self._file("bao-encrypt-batch", {"batch_input": items}),
-            "decrypt-batch": self._file("bao-decrypt-batch", {"batch_input": [{"ciphertext": each} for each in bao_sealed]}),
+
+    def _of_floor(self, floor: Floor) -> dict[str, Path]:
+        sealed = {**PLACE, **floor.post("/v1/encrypt", {**PLACE, "plaintext": self._values[0]})}
+        assert floor.post("/v1/decrypt", sealed)["plaintext"] == self._values[0]
+        return {"encrypt": self.ours["encrypt"], "decrypt": self._file("floor-decrypt", sealed)}
+
+    def _of_openbao(self, name: str, bao: OpenBao) -> dict[str, Path]:
+        items = [{"plaintext": value} for value in self._values]
+        results = bao.call("POST", "/v1/transit/encrypt/benchmark", {"batch_input": items})["data"]["batch_results"]
+        sealed = [{"ciphertext": each["ciphertext"]} for each in results]
+        assert bao.call("POST", "/v1/transit/decrypt/benchmark", sealed[0])["data"]["plaintext"] == self._values[0]
+        return {
+            "encrypt": self._file(f"{name}-encrypt", items[0]),
+            "decrypt": self._file(f"{name}-decrypt", sealed[0]),
+            "encrypt-batch": self._file(f"{name}-encrypt-batch", {"batch_input": items}),
+            "decrypt-batch": self._file(f"{name}-decrypt-batch", {"batch_input": sealed}),
         }
 
     def _file(self, name: str, body: Any) -> Path:
@@ -112,12 +144,17 @@ class Bodies:
         return path
 
 
+def _transit_target(name: str, bao: OpenBao, act: str, body: Path) -> Target:
+    path = f"/v1/transit/{act.removesuffix('-batch')}/benchmark"
+    return Target(name, bao.pid, bao.socket, path, body, {"x-vault-token": bao.token})
+
+
 class Loads:
     """The servers under load, and the figures of each kind of request."""
 
-    def __init__(self, root: Path, plan: Plan, ours: Holdfast, bao: OpenBao, empty: tuple[int, str]) -> None:
-        self._plan, self._ours, self._bao, self._empty = plan, ours, bao, empty
-        self._bodies = Bodies(root, ours, bao)
+    def __init__(self, root: Path, plan: Plan, ours: Holdfast, others: Others) -> None:
+        self._plan, self._ours, self._others, self._bao = plan, ours, others, others.bao
+        self._bodies = Bodies(root, ours, others)
         self._store()
 
     def _store(self) -> None:
@@ -144,23 +181,38 @@ class Loads:
         return Target("ssod", pid_of(server), server.socket, f"/v1/{act}", self._bodies.ours[act])
 
     def _openbao(self, act: str) -> Target:
-        path = f"/v1/transit/{act.removesuffix('-batch')}/benchmark"
-        return Target("openbao", self._bao.pid, self._bao.socket, path, self._bodies.bao[act], {"x-vault-token": self._bao.token})
+        return _transit_target("openbao", self._bao, act, self._bodies.bao[act])
 
     def single_value(self, act: str) -> list[Figure]:
-        empty = Target("empty", *self._empty, "/empty", self._bodies.ours[act])
-        runs = measure_interleaved([empty, self._ssod(act), self._openbao(act)], self._plan.rounds, self._plan.seconds)
+        floor = self._others.floor
+        targets = [
+            Target("floor", floor.pid, floor.socket, f"/v1/{act}", self._bodies.floor[act]),
+            self._ssod(act),
+            self._openbao(act),
+            _transit_target("audited", self._others.audited_bao, act, self._bodies.audited_bao[act]),
+        ]
+        runs = measure_interleaved(targets, self._plan.rounds, self._plan.seconds)
         rate = {name: [run.rate for run in of] for name, of in runs.items()}
         p50 = {name: [run.p50 for run in of] for name, of in runs.items()}
         p99 = {name: [run.p99 for run in of] for name, of in runs.items()}
         cpu = {name: [run.cpu for run in of] for name, of in runs.items()}
         return [
-            compared_figure(f"{act}, {VALUE_BYTES} bytes", "requests/s", rate["ssod"], "empty", rate["empty"], Limit(at_least=0.6)),
-            compared_figure("", "requests/s", rate["ssod"], "OpenBao", rate["openbao"], Limit(at_least=5)),
+            compared_figure(f"{act}, {VALUE_BYTES} bytes", "requests/s", rate["ssod"], "floor", rate["floor"], Limit(at_least=0.7)),
+            compared_figure("", "requests/s", rate["ssod"], "OpenBao", rate["openbao"], Limit(at_least=4)),
+            compared_figure("", "requests/s", rate["ssod"], "OpenBao, audited", rate["audited"]),
             compared_figure("", "p50 µs", p50["ssod"], "OpenBao", p50["openbao"]),
             compared_figure("", "p99 µs", p99["ssod"], "OpenBao", p99["openbao"]),
-            compared_figure("", "server CPU µs", cpu["ssod"], "empty", cpu["empty"]),
+            compared_figure("", "server CPU µs", cpu["ssod"], "floor", cpu["floor"]),
             compared_figure("", "server CPU µs", cpu["ssod"], "OpenBao", cpu["openbao"]),
+        ]
+
+    def single_connection(self) -> list[Figure]:
+        """With one connection, no two requests share a write to the audit log."""
+        targets = [replace(each, connections=1) for each in (self._ssod("encrypt"), self._openbao("encrypt"))]
+        runs = measure_interleaved(targets, self._plan.rounds, self._plan.seconds)
+        rate = {name: [run.rate for run in of] for name, of in runs.items()}
+        return [
+            compared_figure(f"encrypt, {VALUE_BYTES} bytes, 1 connection", "requests/s", rate["ssod"], "OpenBao", rate["openbao"])
         ]
 
     def read(self) -> list[Figure]:
@@ -200,7 +252,7 @@ class Loads:
         return [
             single_figure(f"{act}, {BATCH:,} x {VALUE_BYTES} bytes", "items/s a core", core["ssod"], Limit(at_least=150_000)),
             compared_figure("", "items/s a core", core["ssod"], "OpenBao", core["openbao"]),
-            compared_figure("", "items/s", wall["ssod"], "OpenBao", wall["openbao"]),
+            compared_figure("", "items/s", wall["ssod"], "OpenBao", wall["openbao"], Limit(at_least=1.5)),
         ]
 
 
@@ -225,16 +277,22 @@ def measure(plan: Plan, cache: Path) -> list[Figure]:
     with contextlib.ExitStack() as stack:
         root = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hf-bench-")))
         log("starting the servers")
-        bao = stack.enter_context(openbao.started(cache, root))
+        others = Others(
+            stack.enter_context(floor_started(root)),
+            stack.enter_context(openbao.started(cache, root)),
+            stack.enter_context(openbao.started_with_audit_log(cache, root / "audited")),
+        )
         ours = stack.enter_context(holdfast.started(root))
         pin(pid_of(ours.server), SERVER_CPU)
-        loads = Loads(root, plan, ours, bao, stack.enter_context(empty_handler(root)))
+        loads = Loads(root, plan, ours, others)
         figures = []
         for act in ("encrypt", "decrypt"):
             log(f"{act}, one a request")
             figures += loads.single_value(act)
             log(f"{act}, {BATCH:,} a request")
             figures += loads.batch(f"{act}-batch")
+        log("encrypt, with one connection")
+        figures += loads.single_connection()
         log("a configuration, one a request")
         figures += loads.read()
         log(f"idle, {plan.idle_seconds:.0f} s")

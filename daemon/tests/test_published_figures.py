@@ -32,4 +32,4 @@ def test_result_more_than_a_fifth_worse_is_a_regression(rate: float, cpu: float,
 
 def test_benchmark_page_has_ratios_for_64_byte_values() -> None:
     found = published(PAGE.read_text(encoding="utf-8"))
-    assert {(f"{act}, 64 bytes", "server CPU µs", "empty") for act in ("encrypt", "decrypt")} <= found.keys()
+    assert {(f"{act}, 64 bytes", "server CPU µs", "floor") for act in ("encrypt", "decrypt")} <= found.keys()
