@@ -10,6 +10,7 @@ action_groups:
     - credential_mapping_info
     - history
     - history_info
+    - host_state
     - host_summary
     - master_secret
     - master_secret_backup

@@ -24,7 +24,7 @@
         tasks_from: add
 
 - name: Allow the server in the SSO database
-  hosts: sso_database
+  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false

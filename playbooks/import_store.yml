@@ -13,7 +13,7 @@
     - name: Find the servers that answer
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: look
+        tasks_from: ask_servers
         public: true
 
     - name: Import a store

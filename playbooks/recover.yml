@@ -56,12 +56,6 @@
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", platform, python, service_mgr, user]
   tasks:
-    - name: Create ssod's user and groups
-      ansible.builtin.include_role:
-        name: holdfast.sso.server
-        tasks_from: identity
-      when: not ansible_check_mode
-
     - name: Install ssod
       ansible.builtin.include_role:
         name: holdfast.sso.server

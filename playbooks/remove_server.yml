@@ -25,7 +25,7 @@
         tasks_from: remove
 
 - name: Block the server in the SSO database
-  hosts: sso_database
+  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false

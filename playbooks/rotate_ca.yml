@@ -30,4 +30,4 @@
     - name: Delete the old CA
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: ca_end
+        tasks_from: ca/end

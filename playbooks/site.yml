@@ -2,6 +2,7 @@
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
 # One task reads the facts for all plays, because gather_facts would keep old facts if ansible.cfg has `gathering = smart`.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
+# A play for a group that the inventory lacks has the pattern `!all`, because Ansible warns of unknown groups.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
 
@@ -19,12 +20,8 @@
         name: holdfast.sso.server
         tasks_from: environment
 
-    - name: Read the type of each host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", distribution, platform, python, service_mgr, user]
-
 - name: Run the quorum device
-  hosts: sso_quorum_device
+  hosts: "{{ 'sso_quorum_device' if 'sso_quorum_device' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -36,7 +33,7 @@
         tasks_from: quorum_device
 
 - name: Form the cluster
-  hosts: sso_cluster
+  hosts: "{{ 'sso_cluster' if 'sso_cluster' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -49,7 +46,7 @@
       when: not (sso_topology == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
 
 - name: Run the SSO database
-  hosts: sso_database
+  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -66,11 +63,16 @@
   strategy: linear
   gather_facts: false
   vars: *fast
-  roles:
-    - role: holdfast.sso.server
+  tasks:
+    - name: Run the SSO servers
+      ansible.builtin.import_role:
+        name: holdfast.sso.server
+        rolespec_validate: false  # the first play has checked the same options
+      vars:
+        _sso_is_checked: true
 
 - name: Let the cluster choose the master
-  hosts: sso_cluster
+  hosts: "{{ 'sso_cluster' if 'sso_cluster' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -102,7 +104,7 @@
       when: *some_server_is_configured
 
 - name: Monitor the environment
-  hosts: sso_monitoring
+  hosts: "{{ 'sso_monitoring' if 'sso_monitoring' in groups else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -128,4 +130,4 @@
     - name: Report the hosts that were left out
       ansible.builtin.import_role:
         name: holdfast.sso.server
-        tasks_from: left_out
+        tasks_from: report_unreachable

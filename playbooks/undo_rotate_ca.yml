@@ -27,4 +27,4 @@
     - name: Delete the new CA
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: ca_end
+        tasks_from: ca/end

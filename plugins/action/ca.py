@@ -19,10 +19,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-
-
-def _utc_now() -> datetime.datetime:
-    return datetime.datetime.now(datetime.UTC)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
 
 
 class ActionModule(ControlNodeAction):
@@ -60,25 +57,7 @@ class ActionModule(ControlNodeAction):
             raise ControlNodeFileError(f"{stem}: {error}") from None
 
     def _make(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
-        """Make a CA. Never change the files of a valid CA, because every host of the environment depends on that CA."""
-        certificate, key, crl = f"{stem}.pem", f"{stem}.key", f"{stem}.crl"
-        if os.path.exists(certificate) and not (options["replace_expired"] and ca.is_ca_expired(files.read(certificate), _utc_now())):
-            return {}
-        is_replaced, like = os.path.exists(certificate), f"{options['pki_dir']}/ca.key"
-        needs_key = is_replaced or not os.path.exists(key)
-        if needs_key:
-            files.require_encryptable(key, like)  # before the old certificate is moved away
-        if not self._task.check_mode:
-            if is_replaced:
-                _archive_ca_certificate(files, certificate, f"{options['pki_dir']}/former.pem")
-            if needs_key:
-                files.write_secret(key, ca.generate_private_key_pem(), like)
-            new_certificate = ca.create_ca_certificate(files.read(key), options["environment"], options["days"], _utc_now())
-            if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
-                authority = ca.load_ca(new_certificate, files.read(key))
-                files.write_public(crl, ca.update_crl(authority, None, _inherited_revocations(files, stem), _utc_now()) or b"")
-            files.write_public(certificate, new_certificate)
-        return {"changed": True, "certificate": certificate, "key": key}
+        return make_ca(files, stem, options["environment"], options["days"], replace_expired=options["replace_expired"], check_mode=self._task.check_mode)
 
     def _issue(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Return the files that the host needs. Empty if it has them already. While the CA's key is lost, the host keeps its
@@ -87,7 +66,7 @@ class ActionModule(ControlNodeAction):
         Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `found` is
         enough for that.
         """
-        now, request, directory = _utc_now(), (options["request"] or "").encode(), options["found_in"]
+        now, request, directory = utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
         spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"], for_ssod=options["for_ssod"])
         host_files = ownership.parse_host_files(options["found"])
@@ -122,7 +101,7 @@ class ActionModule(ControlNodeAction):
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
         authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, _inherited_revocations(files, stem) + revoked, _utc_now())
+        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, inherited_revocations(files, stem) + revoked, utc_now())
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
@@ -145,12 +124,6 @@ def _issued_serials(stem: str, key: str) -> set[int]:
     return {int(match[1], 16) for match in found if match}
 
 
-def _inherited_revocations(files: ControlNodeFiles, stem: str) -> list[ca.Revocation]:
-    """The next CA lists what the present one has revoked, so that it issues no certificate for these keys either."""
-    path = str(pathlib.Path(stem).with_name("ca.crl"))
-    return [ca.Revocation(serial, _utc_now()) for serial in sorted(ca.revoked_serials(files.read(path)))] if os.path.exists(path) else []
-
-
 def _refuse_revoked_key(files: ControlNodeFiles, stem: str, new: t.Any, current: t.Any, key_file: str) -> None:
     """PostgreSQL would accept a new certificate for a revoked key, because its list has only the earlier serial numbers."""
     key = certificate_key_hash(new)
@@ -166,12 +139,6 @@ def _files_to_install(before: t.Mapping[str, ownership.HostFile], contents: t.Ma
         for name, content in contents.items()
         if content and before[name] != ownership.HostFile("644 root root", content.strip().encode())
     ]
-
-
-def _archive_ca_certificate(files: ControlNodeFiles, certificate: str, former: str) -> None:
-    """Move the certificate of a CA to the file of former CAs, which is used to recognize hosts."""
-    files.write_public(former, (files.read(former) if os.path.exists(former) else b"") + files.read(certificate))
-    os.unlink(certificate)
 
 
 def _parse_ssod_time(text: str) -> datetime.datetime:

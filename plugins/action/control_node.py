@@ -15,22 +15,34 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 
 try:
     from cryptography import x509
 except ImportError:  # ControlNodeAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
-# How the note begins that the role pki (tasks/moved.yml) writes in place of a CA's certificate. The path of the CA follows.
+# How the note begins that stands in place of a CA's certificate. The path of the CA follows.
 CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
 
 
 class ActionModule(ControlNodeAction):
-    PATH_OPTIONS = ("control_dir", "pki_dir", "passphrase_file")
+    PATH_OPTIONS = ("control_dir", "pki_dir", "default_pki_dir", "passphrase_file")
     SPEC = {
         "environment": {"type": "str", "required": True},
         "control_dir": {"type": "path", "required": True},
         "pki_dir": {"type": "path", "required": True},
+        "default_pki_dir": {"type": "path"},
+        "make_ca": {
+            "type": "dict",
+            "options": {
+                "name": {"type": "str", "default": "ca"},
+                "days": {"type": "int", "required": True},
+                "replace_expired": {"type": "bool", "default": False},
+            },
+        },
         "authorities": {"type": "list", "elements": "str", "default": ["ca"]},
         "hosts": {"type": "list", "elements": "str", "required": True},
         "left_out": {"type": "list", "elements": "dict", "default": []},
@@ -44,6 +56,25 @@ class ActionModule(ControlNodeAction):
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        name_errors = certificate_name_errors(options["hosts"]) if options["make_ca"] else []
+        if name_errors:
+            return refusal(name_errors, NOTHING_CHANGED)
+        verdict = self._check_ownership(options, files)
+        if verdict.refusals:
+            return refusal(verdict.refusals[1:], verdict.refusals[0])
+        made = self._make_ca(options, files) if options["make_ca"] else {}
+        result = made or {"known": list(verdict.known)}
+        return {**result, "changed": _leave_note(options, files, self._task.check_mode) or bool(made)}
+
+    def _make_ca(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        wanted = options["make_ca"]
+        stem = f"{options['pki_dir']}/{wanted['name']}"
+        try:
+            return make_ca(files, stem, options["environment"], wanted["days"], replace_expired=wanted["replace_expired"], check_mode=self._task.check_mode)
+        except ca.CaError as error:
+            raise ControlNodeFileError(f"{stem}: {error}") from None
+
+    def _check_ownership(self, options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.HostOwnershipVerdict:
         directory = options["control_dir"]
         if ownership.is_read_as_inventory(directory, filter(os.path.isdir, self._task_vars.get("ansible_inventory_sources") or [])):
             raise ControlNodeFileError(
@@ -57,12 +88,9 @@ class ActionModule(ControlNodeAction):
         hosts = [
             _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
             for name, each in results.items()
-            if each is not None
+            if each is not None and not each.get("skipped")
         ]
-        verdict = ownership.check_host_ownership(node, hosts)
-        if verdict.refusals:
-            return {"failed": True, "msg": list(verdict.refusals)}
-        return {"known": list(verdict.known)}
+        return ownership.check_host_ownership(node, hosts)
 
     @staticmethod
     def _inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:
@@ -82,6 +110,25 @@ class ActionModule(ControlNodeAction):
             others=_other_environments_cas(files, options["control_dir"], known),
             is_new=options["is_new"],
         )
+
+
+def _leave_note(options: dict[str, t.Any], files: ControlNodeFiles, check_mode: bool) -> bool:
+    """If only sso_control_dir says where the CA is, leave a note in the default folder. Returns whether that is a change.
+
+    The oldest playbooks do not know sso_control_dir. If they find no CA in the default folder, they make one and give it to every host. They
+    stop if they find a file ca.pem without a key.
+    """
+    directory, default = options["pki_dir"], options["default_pki_dir"]
+    has_moved = default and directory == f"{options['control_dir']}/pki" and os.path.realpath(default) != os.path.realpath(directory)
+    if not has_moved or not os.path.isfile(f"{directory}/{options['authorities'][0]}.pem") or os.path.exists(f"{default}/ca.pem"):
+        return False
+    reason = "This file stops playbooks that would make a second CA here. See docs/operations/control-node.md of the collection holdfast.sso."
+    try:
+        if not check_mode:
+            files.write_public(f"{default}/ca.pem", CA_MOVED_NOTE + os.fsencode(f"{directory}\n{reason}\n"))
+    except ControlNodeFileError:
+        return False  # other playbooks cannot make a CA there either
+    return True
 
 
 def _refuse_if_ca_moved(files: ControlNodeFiles, path: str, environment: str) -> None:

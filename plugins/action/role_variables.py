@@ -16,6 +16,7 @@ from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import KEEP_RANGES, place_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     FileReader,
     misspelled_name_errors,
@@ -128,7 +129,7 @@ def variables_with_default() -> set[str]:
 
 
 class ActionModule(ControlNodeAction):
-    SPEC = {"hosts": {"type": "list", "elements": "str", "required": True}}
+    SPEC = {"hosts": {"type": "list", "elements": "str", "required": True}, "other_errors": {"type": "list", "elements": "str", "default": []}}
     REQUIRED_PACKAGES = ()
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
@@ -139,15 +140,13 @@ class ActionModule(ControlNodeAction):
         self._check_variables(self._task_vars, self._templar.template)
         for host in options["hosts"]:
             self._check_variables(self._task_vars["hostvars"][host], lambda value: value)
-        errors = []
-        if self._empty:
-            names = ", ".join(sorted(self._empty))
-            errors.append(f"These variables have no value: {names}. Next: write one, or remove the line to get the default.")
-        if self._changed:
-            errors.append(f"These values are not what was written: {'; '.join(self._changed)}. Next: put them in quotes, unless the message says otherwise.")
-        if self._refused:
-            errors.append(f"These variables cannot be used: {'; '.join(self._refused)}. Next: correct them.")
-        return {"failed": True, "msg": " ".join(errors)} if errors else {"warnings": list(self._similar)}
+        errors = [
+            *(f"{name} has no value. Next: write one, or remove the line to get the default" for name in sorted(self._empty)),
+            *(f"this value is not what was written: {each}. Next: put it in quotes, unless the message says otherwise" for each in self._changed),
+            *self._refused,
+            *options["other_errors"],
+        ]
+        return refusal(errors, NOTHING_CHANGED) if errors else {"warnings": list(self._similar)}
 
     def _check_variables(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
         self._similar.update(dict.fromkeys(variable_typo_warnings(variables, self._specs.keys() | NON_ROLE_VARIABLES)))

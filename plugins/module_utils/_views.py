@@ -34,6 +34,18 @@ def server_view(response: t.Mapping[str, t.Any]) -> Fields:
     return {**response, "state": "enrolled"}
 
 
+def status_view(response: t.Mapping[str, t.Any]) -> Fields:
+    """What the module server_info returns for this answer to GET /v1/status."""
+    servers = response["servers"]
+    return {
+        **{name: response[name] for name in ("server", "database", "environment")},
+        # None means "not known". An empty list would mean that no server is enrolled.
+        "servers": None if servers is None else [server_view(server) for server in servers],
+        "rights": response.get("rights"),
+        "snapshots": response.get("snapshots"),
+    }
+
+
 def application_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module application returns for this application."""
     return {**response, "state": "present"}

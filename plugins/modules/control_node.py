@@ -33,6 +33,28 @@ options:
     description: The CA's directory on the control node. A relative path begins at the directory in which the playbook was started.
     type: path
     required: true
+  default_pki_dir:
+    description:
+      - Where playbooks that do not know O(control_dir) look for the CA. If there is none, the task leaves a note there that stops them.
+    type: path
+    version_added: 0.2.0
+  make_ca:
+    description: If nothing is refused, make this CA unless it exists, as M(holdfast.sso.ca) does.
+    type: dict
+    version_added: 0.2.0
+    suboptions:
+      name:
+        description: The name of the CA's files.
+        type: str
+        default: ca
+      days:
+        description: For how many days the CA is valid.
+        type: int
+        required: true
+      replace_expired:
+        description: Whether a CA that has expired is replaced.
+        type: bool
+        default: false
   authorities:
     description: The CAs that are trusted now, by the names of their files.
     type: list
@@ -80,7 +102,7 @@ options:
     default: false
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._control_node.attributes
 seealso:
   - module: holdfast.sso.ca
 """
@@ -98,7 +120,7 @@ EXAMPLES = r"""
 RETURN = r"""
 known:
   description: SHA-256 fingerprints of the CAs that this control node may replace on hosts.
-  returned: success
+  returned: success, unless a CA was made
   type: list
   elements: str
 """

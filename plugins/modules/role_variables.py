@@ -30,6 +30,12 @@ options:
     type: list
     elements: str
     required: true
+  other_errors:
+    description: More reasons to refuse the run. They are printed together with those that the task finds.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.2.0
 extends_documentation_fragment:
   - holdfast.sso._control_node.info_attributes
 notes:

@@ -172,7 +172,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodRefusal
-from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
 
 SERVER_INFO_FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
 
@@ -206,16 +206,8 @@ def main() -> None:
     with module.reporting_errors():
         everywhere = poll_all_servers(module.api, module.params["selftest"]) if module.params["everywhere"] else None
         selftest = module.api.post("selftest", body={}) if module.params["selftest"] and everywhere is None else None
-        status = module.api.get("status")
-        servers = status["servers"]
         module.exit_unchanged(
-            server=status["server"],
-            database=status["database"],
-            environment=status["environment"],
-            # None means "not known". An empty list would mean that no server is enrolled.
-            servers=None if servers is None else [server_view(server) for server in servers],
-            rights=status.get("rights"),
-            snapshots=status.get("snapshots"),
+            **status_view(module.api.get("status")),
             everywhere=everywhere,
             selftest=selftest,
             revocations=module.api.get("revocations")["revocations"] if module.params["revocations"] else None,

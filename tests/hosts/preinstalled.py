@@ -17,7 +17,7 @@ PYTHONS = {"trixie": "3.13", "bookworm": "3.11"}
 PROJECT = Path(__file__).resolve().parents[2]
 INSTALL = (PROJECT / "roles" / "server" / "files" / "install-ssod").read_text()
 ARCHIVE = "/mnt/wheelhouse.tar"
-UNPACK = f'mkdir -p "$TARGET/.wheels" && tar -C "$TARGET/.wheels" -xf {ARCHIVE}'
+UNPACK = f'mkdir -p "$TARGET/.wheels" && cp {ARCHIVE} "$TARGET/.wheels"'
 
 
 def recipe(release: str) -> list[str]:

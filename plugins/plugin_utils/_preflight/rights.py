@@ -18,7 +18,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfo
 
-# The role server records `_sso_rights_check` for each host of the run: "on" or "off" as in its ssod.toml, or "new" if it has none yet.
+# The role server records `_sso_rights_check` for each host of the run: "on" or "off" as in its ssod.toml, or as a new host will get it.
 HostVariables = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
@@ -42,7 +42,7 @@ def can_sign(info: ServerInfo) -> bool:
 
 def new_server_checks_rights(answers: t.Sequence[ServerInfo], servers: t.Sequence[str], hostvars: HostVariables) -> bool:
     """A new server checks rights, unless other servers show that their environment has never done so."""
-    settings = {hostvars[name].get("_sso_rights_check") for name in servers}
+    settings = {hostvars[name].get("_sso_rights_check") for name in servers if not hostvars[name].get("_sso_is_unconfigured")}
     if "on" in settings or any(map(_has_checked, answers)):
         return True
     return "off" not in settings and not any("server" in info for info in answers)

@@ -111,9 +111,17 @@ def _server_needs_restart(variables: t.Mapping[str, t.Any], written: t.Sequence[
     """Whether the server runs another version or configuration than the one on its disk. In check mode, the registered results in `written`
     say whether a real run would change a file that needs a restart.
     """
-    state = variables["__sso_running"]["stdout_lines"]  # from tasks/run.yml
-    would_change = any((variables.get(name) or {}).get("changed") for name in written)
-    return "stopped" not in state and ("outdated" in state or would_change)
+    if "__sso_state" not in variables or variables.get("_sso_is_predicting"):
+        return False
+    host = variables["__sso_state"]["host"]  # from the module host_state
+    reasons = (
+        host["current"] != variables["_sso_installation"]["wheels"]["directory"],
+        host["unit"]["needs_daemon_reload"],
+        "start" in host["unit"]["stale"],
+        (variables.get("__sso_snapshot_directories") or {}).get("needs_restart"),
+        *((variables.get(name) or {}).get("changed") for name in written),
+    )
+    return bool(host["unit"]["is_active"]) and any(reasons)
 
 
 def _server_restart_rank(variables: t.Mapping[str, t.Any]) -> int:

@@ -1,22 +1,4 @@
 ---
-# If a server was removed and is added again, all servers still refuse its old key.
-- name: Check whether the private key on this host is refused
-  when: sso_certificate_refused_keys | holdfast.sso.as_list | length > 0
-  block:
-    - name: Read the private key on this host
-      community.crypto.openssl_privatekey_info:
-        path: "{{ _sso_certificate_key }}"
-      vars:
-        ansible_python_interpreter: "{{ sso_certificate_python }}"
-      register: __sso_old_key
-      failed_when: false  # there may be none yet
-
-    - name: Remove a refused private key
-      ansible.builtin.file:
-        path: "{{ _sso_certificate_key }}"
-        state: absent
-      when: (__sso_old_key.public_key_fingerprints | default({})).sha256 | default('') | replace(':', '') in sso_certificate_refused_keys | holdfast.sso.as_list
-
 - name: Make the private key, on this host
   community.crypto.openssl_privatekey:
     path: "{{ _sso_certificate_key }}"

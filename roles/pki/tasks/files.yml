@@ -1,4 +1,7 @@
 ---
+- name: Refuse what cannot work
+  ansible.builtin.import_tasks: preflight.yml
+
 - name: Refuse a certificate that does not work for this host
   holdfast.sso.certificate_files:
     certificate: "{{ _sso_certificate_sources.certificate }}"

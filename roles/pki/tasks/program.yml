@@ -1,12 +1,11 @@
 ---
 # Runs only on the control node, and connects to no host.
 - name: Refuse to issue a certificate without the environment's CA
-  ansible.builtin.assert:
-    that: sso_certificate_source == 'environment_ca'
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       sso_certificate_source is "files", so your own CA issues the certificates of this environment: let it issue one for clients, with {{ sso_program }}
       as its first DNS name
-    quiet: true
+  when: sso_certificate_source != 'environment_ca'
 
 - name: Issue a certificate for the program
   holdfast.sso.program_certificate:

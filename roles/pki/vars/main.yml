@@ -4,10 +4,6 @@ _sso_newline: "\n"
 _sso_control_dir: "{{ sso_control_dir | holdfast.sso.full_path }}"
 _sso_pki_dir: "{{ sso_pki_dir | holdfast.sso.full_path }}"
 _sso_default_pki_dir: "{{ [lookup('ansible.builtin.env', 'HOME'), '.config/holdfast', sso_environment, 'pki'] | join('/') }}"
-# Whether only sso_control_dir says where the CA is, and nothing is in its default place.
-_sso_needs_note: >-
-  {{ _sso_pki_dir == _sso_control_dir ~ '/pki' and _sso_ca_certificate is file and (_sso_default_pki_dir ~ '/ca.pem') is not exists
-     and _sso_default_pki_dir | realpath != _sso_pki_dir | realpath }}
 # This file contains the present step of the replacement of the CA (playbook rotate_ca.yml). Without a replacement, there is no such file.
 _sso_ca_rollover_file: "{{ _sso_pki_dir }}/rollover"
 _sso_ca_step: "{{ lookup('ansible.builtin.file', _sso_ca_rollover_file) | trim if _sso_ca_rollover_file is file else '' }}"
@@ -49,8 +45,6 @@ _sso_certificate_sources: >-
   {{ dict(['certificate', 'key', 'ca'] | zip(found)) }}
 _sso_certificate_key: "{{ sso_certificate_directory }}/server.key"
 _sso_certificate_key_mode: "{{ '0600' if sso_certificate_owner != 'root' else '0640' }}"
-# A DNS name of at most 64 characters. An address does not match.
-_sso_name_for_certificate: '^(?=.*[A-Za-z])(?=.{1,64}$)[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$'
 # The variables that take an address of this host from facts, if these facts were not read yet.
 _sso_addresses_to_find: >-
   {%- set found = [] -%}
@@ -110,8 +104,8 @@ _sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_lis
 
 # Prints files of a host in the form that plugin_utils/_control_node/ownership.py reads. For a private key, it prints only the public key, or nothing if
 # the host has no openssl.
-_sso_look: |
-  for file in {{ _sso_looked_at | map('ansible.builtin.quote') | map('regex_replace', "^'~/", "~/'") | join(' ') }}; do
+_sso_print_files: |
+  for file in {{ _sso_printed_files | map('ansible.builtin.quote') | map('regex_replace', "^'~/", "~/'") | join(' ') }}; do
     [ -e "$file" ] || continue
     stat --format '== %a %U %G %n' "$file"
     case $file in
@@ -120,13 +114,13 @@ _sso_look: |
     esac
     echo
   done
-# The files with the CAs that the host _sso_looked_host trusts. They depend on its groups.
-_sso_looked_host: "{{ inventory_hostname }}"
-_sso_looked_at: >-
-  {{ (['/etc/ssod/tls/ca.pem'] if _sso_looked_host in groups['sso_servers'] | default([]) else [])
-     + (['/etc/postgresql/tls/ca.pem'] if _sso_looked_host in groups['sso_database'] | default([]) else [])
-     + ([hostvars[_sso_looked_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls/ca.pem']
-        if _sso_looked_host in groups['sso_monitoring'] | default([]) else []) }}
+# The files with the CAs that the host _sso_printed_host trusts. They depend on its groups.
+_sso_printed_host: "{{ inventory_hostname }}"
+_sso_printed_files: >-
+  {{ (['/etc/ssod/tls/ca.pem'] if _sso_printed_host in groups['sso_servers'] | default([]) else [])
+     + (['/etc/postgresql/tls/ca.pem'] if _sso_printed_host in groups['sso_database'] | default([]) else [])
+     + ([hostvars[_sso_printed_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls/ca.pem']
+        if _sso_printed_host in groups['sso_monitoring'] | default([]) else []) }}
 # The file with the passphrase of backups. Empty if backups need none.
 _sso_passphrase_file: >-
   {{ '' if sso_backup_recipients | default([]) | holdfast.sso.as_list or sso_backup_shares | default({}) | holdfast.sso.as_dict

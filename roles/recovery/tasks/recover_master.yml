@@ -22,7 +22,10 @@
 - name: Enrol the servers through the first one
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: enrol_elsewhere
+    tasks_from: "{{ _sso_enrolment_step }}"
+  loop: [find_signer, enrol_elsewhere]
+  loop_control:
+    loop_var: _sso_enrolment_step
   vars:
     _sso_possible_signers: ["{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"]
 

@@ -1,15 +1,14 @@
 ---
 # Runs on all servers. It checks whether the server sso_new_server can be added, and changes nothing.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: ask_servers.yml
   vars:
     _sso_look_at_revocations: true
 
 - name: Refuse an addition that cannot work
-  ansible.builtin.assert:
-    that: _sso_addition_refusals | length == 0
-    fail_msg: "{{ ['the addition was refused, and nothing was changed'] + _sso_addition_refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: the addition was refused, and nothing was changed
+    reasons: "{{ sso_new_server | default('', true) | holdfast.sso.addition_errors(groups=groups, looks=_sso_looks) + _sso_group_errors }}"
   run_once: true
 
 # A clone of a server has the same private key. Removing one of the two would also revoke the other's certificate.

@@ -8,10 +8,9 @@
   register: __sso_answering
 
 - name: Refuse to continue if no host answers
-  ansible.builtin.assert:
-    that: ansible_play_hosts_all | map('extract', hostvars, '__sso_answering') | rejectattr('unreachable', 'defined') | length > 0
-    fail_msg: "none of {{ ansible_play_hosts_all | join(', ') }} answers: {{ __sso_answering.msg | default('') }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "none of {{ ansible_play_hosts_all | join(', ') }} answers: {{ __sso_answering.msg | default('') }}"
+  when: ansible_play_hosts_all | map('extract', hostvars, '__sso_answering') | rejectattr('unreachable', 'defined') | length == 0
 
 - name: Continue without a host that does not answer
   ansible.builtin.meta: end_host

@@ -2,7 +2,7 @@
 # Runs on all servers. It decides whether the replacement of the CA can go on to the step sso_ca_to. Every server must have completed the
 # previous step: a server that is down would come back with a certificate or a CA that the others no longer trust.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: ask_servers.yml
 
 - name: Load the variables of the CA
   ansible.builtin.include_role:
@@ -11,26 +11,32 @@
     public: true
 
 - name: Refuse the next step of the CA
-  ansible.builtin.assert:
-    that: _sso_ca_refusals | length == 0
-    fail_msg: >-
-      {{ ['the step "' ~ sso_ca_to ~ '" was refused; the replacement of the CA stays in the step "' ~ (_sso_ca_step or 'none') ~ '"'] + _sso_ca_refusals }}
-    quiet: true
+  holdfast.sso.refuse:
+    heading: the step "{{ sso_ca_to }}" was refused; the replacement of the CA stays in the step "{{ _sso_ca_step or 'none' }}"
+    reasons: >-
+      {{ sso_ca_to | holdfast.sso.ca_step_errors(
+           groups=groups, looks=_sso_looks, certificate=_sso_required_certificate if sso_certificate_source == 'environment_ca' else {},
+           source=sso_certificate_source, engine=sso_database_engine,
+           database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem') + _sso_group_errors }}
+  vars:
+    # What the certificate of each server must have before the step.
+    _sso_required_issuer: "{{ {'issuer': _sso_ca_hash[_sso_ca_issuer]} if sso_ca_to in ['drop', 'undone'] else {} }}"
+    _sso_required_certificate: "{{ {'authorities': _sso_ca_hashes} | combine(_sso_required_issuer) }}"
   run_once: true
-  # If you provide the certificates, do not evaluate _sso_ca_goes_on, because it needs the environment's CA.
-  when: sso_certificate_source != 'environment_ca' or _sso_ca_goes_on
+  # If you provide the certificates, do not evaluate _sso_ca_step_is_due, because it needs the environment's CA.
+  when: sso_certificate_source != 'environment_ca' or _sso_ca_step_is_due
 
 - name: Make the next CA
   ansible.builtin.include_role:
     name: holdfast.sso.pki
     tasks_from: rollover_make
-  when: _sso_ca_goes_on and sso_ca_to == 'trust' and _sso_ca_step == ''
+  when: _sso_ca_step_is_due and sso_ca_to == 'trust' and _sso_ca_step == ''
 
 - name: Take the next step of the CA
   ansible.builtin.include_role:
     name: holdfast.sso.pki
     tasks_from: rollover
-  when: _sso_ca_goes_on
+  when: _sso_ca_step_is_due
 
 - name: Record whether the hosts must take this step, now or again
   ansible.builtin.set_fact:

@@ -12,7 +12,7 @@
 
 - name: Check whether ssod uses the present files
   ansible.builtin.shell: "[ \"$({{ _sso_fingerprint_at_reload }})\" = \"$(cat {{ _sso_stamp_of_reload }})\" ] || echo certificates"
-  register: __sso_running
+  register: __sso_stale
   check_mode: false
   changed_when: false
 
@@ -20,7 +20,7 @@
   ansible.builtin.systemd_service:
     name: ssod.service
     state: reloaded
-  when: __sso_running.stdout_lines == ['certificates'] or (ansible_check_mode and __sso_running.stdout_lines != [])
+  when: __sso_stale.stdout_lines == ['certificates'] or (ansible_check_mode and __sso_stale.stdout_lines != [])
 
 - name: Wait until ssod shows the present certificate
   holdfast.sso.server_info:

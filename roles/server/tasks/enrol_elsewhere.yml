@@ -1,9 +1,7 @@
 ---
 # Only a server with the keyring can sign an enrolment. A new environment has none: it signs its enrolments when it makes its master secret.
-- name: Find a server that has the keyring
-  ansible.builtin.import_tasks: find_signer.yml
-
-- name: Enrol this server through that one
+# find_signer.yml runs first.
+- name: Enrol this server through one that has the keyring
   holdfast.sso.server:
     name: "{{ inventory_hostname }}"
     address: "{{ sso_address }}"

@@ -1,8 +1,7 @@
 ---
 # Check this before a list of servers is written, because servers that are not in it are locked out.
 - name: Refuse an inventory whose groups are incomplete
-  ansible.builtin.assert:
-    that: _sso_group_faults | length == 0
-    fail_msg: "{{ ['nothing was changed'] + _sso_group_faults }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: refused, and nothing was changed
+    reasons: "{{ _sso_group_errors }}"
   run_once: true

@@ -10,11 +10,3 @@
   register: __sso_sysusers
   # systemd-sysusers prints only what it creates.
   changed_when: __sso_sysusers.stderr | default('') | length > 0
-
-- name: Make the directory for ssod's configuration
-  ansible.builtin.file:
-    path: "{{ _sso_etc }}/tls"
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"

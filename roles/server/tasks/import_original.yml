@@ -1,11 +1,10 @@
 ---
 - name: Refuse to begin without files, or with two files of the same name
-  ansible.builtin.assert:
-    that: _sso_original_files | length > 0 and _sso_original_files | map('basename') | unique | length == _sso_original_files | length
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       sso_original_files must name files of Enterprise Single Sign-On on this control node, and no two with the same name:
       -e sso_original_files=applications.xml,mappings.xml
-    quiet: true
+  when: _sso_original_files | length == 0 or _sso_original_files | map('basename') | unique | length < _sso_original_files | length
 
 - name: Copy files of Enterprise Single Sign-On to this server, and import them
   become: true

@@ -5,7 +5,7 @@
       {{ [sso_wheelhouse_python, role_path ~ '/files/wheelhouse', '--cache', sso_wheelhouse | holdfast.sso.full_path,
           '--python', item.split()[0], '--architecture', item.split()[1]]
          + (['--without-dependencies'] if sso_install_from == 'index' else []) }}
-  loop: "{{ _sso_platforms }}"
+  loop: "{{ ansible_play_hosts | map('extract', hostvars, 'ansible_facts') | holdfast.sso.wheelhouse_platforms }}"
   loop_control:
     label: "Python {{ item }}"
   vars:
@@ -19,31 +19,30 @@
   # Check mode needs this too, because it compares the hosts with the wheelhouse.
   check_mode: false
 
-- name: Check which versions of ssod are installed, which one is current, and whether it checks rights
-  ansible.builtin.shell: |
-    echo "from $(cat {{ _sso_marker }} 2>/dev/null)"
-    echo "current $(readlink {{ _sso_current }})"
-    if [ ! -e {{ _sso_config }} ]; then echo new; elif grep -q '^ *check_rights *= *true' {{ _sso_config }}; then echo on; else echo off; fi
-    ls {{ _sso_root }} 2>/dev/null
-  register: __sso_versions
-  check_mode: false
-  changed_when: false
-  failed_when: false  # a new host does not have the directory yet
+- name: Read the state of this host
+  ansible.builtin.import_tasks: gather_state.yml
 
-- name: Record what is installed, and whether the host can be configured yet
+- name: Decide what must be installed
   ansible.builtin.set_fact:
-    _sso_version_before: "{{ _sso_before | regex_replace('-py[0-9.]+$', '') }}"
-    _sso_installed_in: "{{ _sso_home }}"
-    _sso_rights_check: "{{ __sso_versions.stdout_lines[2] }}"
-    _sso_is_unconfigured: "{{ __sso_versions.stdout_lines[2] == 'new' }}"
-    # If this is the first version on the host, a later task makes it the current one.
-    _sso_is_current: "{{ _sso_before == '' or __sso_versions.stdout_lines[1] == 'current ' ~ _sso_home }}"
-    # All servers refuse a removed server until it has a new key. Check mode makes no key, so it only predicts what would change.
-    _sso_is_predicting: "{{ ansible_check_mode and (not _sso_is_installed or _sso_was_removed) }}"
+    _sso_installation: "{{ _sso_decided }}"
+    # Other hosts and other roles read these.
+    _sso_version_before: "{{ _sso_decided.version_before }}"
+    _sso_installed_in: "{{ _sso_root }}/{{ _sso_decided.wheels.directory }}"
+    _sso_rights_check: "{{ _sso_decided.rights_check }}"
+    _sso_is_unconfigured: "{{ _sso_decided.is_new }}"
+    _sso_is_predicting: "{{ _sso_decided.is_predicting }}"
   vars:
-    _sso_before: "{{ __sso_versions.stdout_lines[1] | regex_replace('^current ?(.*/)?', '') }}"
-    _sso_was_removed: "{{ ((__sso_look | default({})).server | default({})).sentence | default('') is match('REMOVED') }}"
+    _sso_decided: >-
+      {{ __sso_state | holdfast.sso.install_plan(
+           facts=ansible_facts, wheelhouses=__sso_wheelhouses.results, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
+           directories=_sso_directories, check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked) }}
 
-- name: Install this version of ssod
-  ansible.builtin.include_tasks: new_version.yml
-  when: not _sso_is_installed or _sso_version_before == ''
+- name: Install ssod
+  ansible.builtin.include_tasks:
+    file: "{{ _sso_due.file }}"
+    apply:
+      when: inventory_hostname in _sso_due.hosts
+  loop: "{{ ansible_play_batch | holdfast.sso.server_steps(hostvars, '_sso_installation', has_signer=_sso_possible_signers | length > 0) }}"
+  loop_control:
+    loop_var: _sso_due
+    label: "{{ _sso_due.file }}"

@@ -27,11 +27,19 @@
   changed_when: false
   check_mode: false
 
+# A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
+- name: Decide which servers need a new list of keys
+  ansible.builtin.set_fact:
+    _sso_server_keys: "{{ _sso_of_servers | holdfast.sso.server_keys_plan(services=_sso_of_services, needs_list=_sso_has_own_certificates or _sso_issued) }}"
+  vars:
+    _sso_of_servers: "{{ dict(groups['sso_servers'] | zip(__sso_server_files.results | map(attribute='stdout', default=''))) }}"
+    _sso_of_services: "{{ dict(__sso_service_files.results | map(attribute='item') | zip(__sso_service_files.results | map(attribute='stdout', default=''))) }}"
+    _sso_issued: "{{ true in ansible_play_hosts | map('extract', hostvars) | map(attribute='__sso_signed.changed', default=false) }}"
+  run_once: true
+
 - name: Refuse a key that ssod shares with another service
-  ansible.builtin.assert:
-    that: _sso_server_keys.errors | length == 0
-    fail_msg: "{{ _sso_server_keys.errors }}"
-    quiet: true
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_server_keys.errors }}"
   run_once: true
   # Check mode has not installed the new certificates.
   when: not ansible_check_mode

@@ -1,45 +1,37 @@
 ---
 - name: Refuse what cannot work
-  ansible.builtin.import_tasks: preflight.yml
-
-- name: Create ssod's user and groups
-  ansible.builtin.include_tasks: identity.yml
-  when: "'identity' not in __sso_parts.stdout_lines"
+  ansible.builtin.include_tasks: preflight.yml
+  when: not _sso_is_checked
 
 - name: Install ssod
   ansible.builtin.import_tasks: install.yml
-
-- name: Decide whether a new server checks rights
-  ansible.builtin.include_tasks: rights_first_start.yml
-  when: _sso_is_unconfigured
-
-- name: Show what a run would do that installs this version
-  ansible.builtin.import_tasks: predict.yml
-  when: _sso_is_predicting
 
 - name: Configure and run ssod
   when: not _sso_is_predicting
   block:
     - name: Give this server a certificate
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.pki
+        public: false
 
-    - name: Tell every server which keys ssod uses
-      ansible.builtin.include_tasks: keys.yml
-      when: _sso_lists_server_keys
+    - name: Decide what ssod needs to run with this configuration
+      ansible.builtin.set_fact:
+        _sso_plan: >-
+          {{ __sso_state | holdfast.sso.server_plan(
+               installation=_sso_installation, files=_sso_all_files, contents=query('ansible.builtin.template', *_sso_all_files | map(attribute='src')),
+               enrolment=none if _sso_awaits_restore else _sso_enrolment, sealing_provider=sso_sealing_provider, sealing_files=_sso_sealing_wanted,
+               old_sealing_files=_sso_sealing_previous, has_snapshot_work=_sso_has_snapshot_work, lists_keys=_sso_lists_server_keys,
+               keeps_certificate=__sso_signed.complete | default(false), is_added=_sso_is_added, check_mode=ansible_check_mode) }}
 
-    - name: Configure ssod
-      ansible.builtin.import_tasks: configure.yml
-
-    - name: Migrate the SSO database to this version
-      ansible.builtin.import_tasks: migrate.yml
-
-    - name: Run ssod
-      ansible.builtin.import_tasks: run.yml
-
-    - name: Complete a change of the sealing
-      ansible.builtin.include_tasks: sealing_settle.yml
-      when: _sso_sealing_previous | length > 0 and not ansible_check_mode
+    - name: Configure and run ssod
+      ansible.builtin.include_tasks:
+        file: "{{ _sso_due.file }}"
+        apply:
+          when: inventory_hostname in _sso_due.hosts
+      loop: "{{ ansible_play_batch | holdfast.sso.server_steps(hostvars, '_sso_plan', has_signer=_sso_possible_signers | length > 0) }}"
+      loop_control:
+        loop_var: _sso_due
+        label: "{{ _sso_due.file }}"
 
 - name: Adopt the present rights once, and switch their check on
   ansible.builtin.include_tasks: rights.yml

@@ -1,13 +1,14 @@
 ---
 # Runs on all servers. It removes the server sso_removed_server from the environment, through one server that answers.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: look.yml
+  ansible.builtin.import_tasks: ask_servers.yml
 
 - name: Refuse a removal that cannot work
-  ansible.builtin.assert:
-    that: _sso_removal_refusals | length == 0
-    fail_msg: "{{ ['the removal was refused, and nothing was changed'] + _sso_removal_refusals }}"
-    quiet: true
+  holdfast.sso.refuse:
+    heading: the removal was refused, and nothing was changed
+    reasons: >-
+      {{ sso_removed_server | default('', true) | holdfast.sso.removal_errors(
+           groups=groups, looks=_sso_looks, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool) + _sso_group_errors }}
   run_once: true
 
 - name: Remove the server, and revoke its certificates

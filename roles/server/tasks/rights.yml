@@ -21,5 +21,5 @@
   when: _sso_rights_plan.obstacle != ''
 
 - name: Adopt the rights, and switch their check on
-  ansible.builtin.include_tasks: rights_switch.yml
+  ansible.builtin.include_tasks: rights/switch_on.yml
   when: _sso_rights_plan.obstacle == ''

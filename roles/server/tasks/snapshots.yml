@@ -20,7 +20,7 @@
     state: present
     install_recommends: false
   register: __sso_packages
-  when: _sso_needs_rclone and 'there is rclone' not in __sso_configured.stdout_lines
+  when: _sso_needs_rclone and not _sso_rclone_programs | intersect(__sso_state.host.files)
   failed_when: __sso_packages is failed and __sso_packages.msg is not search('No package matching|Unable to fetch')
 
 - name: Install rclone if it was missing or outdated in the old package lists
@@ -44,3 +44,9 @@
     mode: "0640"
   register: __sso_rclone_config
   when: _sso_needs_rclone
+
+- name: Record whether the places must be tried at the end of the run
+  ansible.builtin.set_fact:
+    _sso_snapshot_settings_changed: >-
+      {{ _sso_plan.changed or __sso_rclone_config is changed or __sso_snapshot_directories is changed
+         or __sso_snapshot_directories.needs_restart | default(false) }}

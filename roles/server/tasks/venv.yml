@@ -1,16 +1,13 @@
 ---
-- name: Make the directory of this version
-  ansible.builtin.file:
-    path: "{{ _sso_home }}/.wheels"
-    state: directory
-    mode: "0755"
-
 - name: Copy the wheelhouse to the host
-  ansible.builtin.unarchive:
+  ansible.builtin.copy:
     src: "{{ _sso_wheels.archive }}"
-    dest: "{{ _sso_home }}/.wheels"
+    dest: "{{ _sso_home }}/.wheels/"
+    mode: "0644"
+    directory_mode: "0755"
+  diff: false
   # The role recovery needs its temporary ssod in check mode too.
-  when: not ansible_check_mode or _sso_is_scratch | default(false)
+  when: not ansible_check_mode or _sso_is_scratch
 
 - name: Install ssod and its dependencies
   ansible.builtin.command:
@@ -18,7 +15,7 @@
   environment:
     TARGET: "{{ _sso_home }}"
     CHECKSUM: "{{ _sso_wheels.sha256 }}"
-    PYTHON: "{{ _sso_python }}"
+    PYTHON: "{{ ansible_facts['python']['version']['major'] }}.{{ ansible_facts['python']['version']['minor'] }}"
     ANSIBLE_PYTHON: "{{ ansible_facts['python']['executable'] }}"
     INSTALL_FROM: "{{ sso_install_from }}"
     INDEX_URL: "{{ sso_index_url | default('', true) }}"

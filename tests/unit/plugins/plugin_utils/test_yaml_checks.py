@@ -158,10 +158,10 @@ def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> 
     )
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "-i", "b.ini", "play.yml", "-e", '{"sso_index_url": 0470}', "-e", "x=1"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    result = json.loads(done.stdout.partition("FAILED! => ")[2].partition("\n")[0])
-    assert "put them in quotes" in result["msg"]
-    named = {part.split()[0] for part in result["msg"].partition(": ")[2].split("; ")}
-    assert result["msg"].count("""write '"VALUE"'""") == 2
+    reasons = json.JSONDecoder().raw_decode(done.stdout.partition("FAILED! => ")[2])[0]["reasons"]
+    assert all("put it in quotes" in each for each in reasons)
+    named = {each.partition(": ")[2].split()[0] for each in reasons}
+    assert " ".join(reasons).count("""write '"VALUE"'""") == 2
     assert named == {
         "sso_environment",
         "sso_listen",
@@ -184,8 +184,10 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
     (tmp_path / "play.yml").write_text("- hosts: all\n  gather_facts: false\n  tasks: [{holdfast.sso.role_variables: {hosts: [h1]}}]\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "play.yml"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert "These variables have no value: sso_administrators, sso_control_dir, sso_environment, sso_port. Next: write one" in result.stdout
-    assert "sso_backup_shares.treshold does not exist: did you mean threshold?; sso_event_port is 70000: use 1 to 65535" in result.stdout
+    empty = [line.split()[0].strip('"') for line in result.stdout.splitlines() if "has no value. Next: write one" in line]
+    assert empty == ["sso_administrators", "sso_control_dir", "sso_environment", "sso_port"]
+    assert '"sso_backup_shares.treshold does not exist: did you mean threshold?",\n' in result.stdout
+    assert '"sso_event_port is 70000: use 1 to 65535"' in result.stdout
 
 
 def test_misspelt_variable_names_cause_a_warning() -> None:

@@ -25,5 +25,5 @@ def test_all_names_that_do_not_fit_are_listed_first(tmp_path: pathlib.Path) -> N
     hosts = ["m1", "db-1.example.com", "app_01", "192.0.2.7", "a" * 65]
     command = [sys.executable, "-m", "ansible", "playbook", "-i", ",".join(hosts), "-c", "local", "play.yml"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert f"nothing was changed: app_01, 192.0.2.7, {'a' * 65} would be in a certificate" in " ".join(done.stdout.split()), done.stdout
+    assert f"app_01, 192.0.2.7, {'a' * 65} would be in a certificate" in " ".join(done.stdout.split()), done.stdout
     assert "Check which CA" not in done.stdout

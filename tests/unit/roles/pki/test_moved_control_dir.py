@@ -82,7 +82,7 @@ def test_check_mode_announces_the_note_and_writes_nothing(tmp_path: pathlib.Path
     make_ca(tmp_path / "shared")
     code, printed = run(tmp_path, "control_node", *MOVED, "--check")
     assert (code, (tmp_path / DEFAULT).exists()) == (0, False)
-    assert "changed=2" in printed
+    assert "changed=1" in printed
 
 
 def test_default_folder_that_cannot_be_made_is_no_error(tmp_path: pathlib.Path) -> None:

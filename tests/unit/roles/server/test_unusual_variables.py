@@ -31,16 +31,17 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "sso_database": {"hosts": {"db1": {}}},
     }
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-    task = yaml.safe_load((ROLES_DIR / "server/tasks/preflight.yml").read_text(encoding="utf-8"))[2]
-    content = "{{ _sso_faults | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES_DIR / "server/templates/ssod.toml.j2")
+    task = yaml.safe_load((ROLES_DIR / "server/tasks/check_inventory.yml").read_text(encoding="utf-8"))[0]
+    content = "{{ _sso_server_errors | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES_DIR / "server/templates/ssod.toml.j2")
     play = {
         "hosts": "sso_servers",
         "gather_facts": False,
         "vars_files": [str(ROLES_DIR / "server/vars/main.yml")],
-        "tasks": [{"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}, "vars": task["vars"]}],
+        "tasks": [task, {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
     variables = {"_sso_rights_check": "on", "ansible_facts": FACTS, "ansible_python_interpreter": sys.executable}
+    variables |= {"_sso_is_server": True, "_sso_found_parts": []}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout

@@ -80,7 +80,7 @@ def test_check_mode_predicts_the_adoption_only_if_all_servers_would_be_upgraded(
     ],
 )
 def test_a_new_server_checks_unless_its_environment_never_has(answers: list[dict[str, t.Any]], other: str | None, checks: bool) -> None:
-    hostvars = {"s1": {"_sso_rights_check": "new"}, "m1": {"_sso_rights_check": other} if other else {}}
+    hostvars = {"s1": {"_sso_rights_check": "on", "_sso_is_unconfigured": True}, "m1": {"_sso_rights_check": other} if other else {}}
     assert new_server_checks_rights(answers, ["s1", "m1"], hostvars) is checks
 
 

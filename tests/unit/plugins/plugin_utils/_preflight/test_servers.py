@@ -122,7 +122,9 @@ def test_impossible_addition_is_refused() -> None:
 
 def host_variables(*findings: str, keeps: bool | None = None, mastership: str | None = None, **more: t.Any) -> dict[str, t.Any]:
     """The variables of a host. Those for `keeps` and `mastership` are optional, because they are not yet set when the filter is first used."""
-    variables: dict[str, t.Any] = {"__sso_running": {"stdout_lines": list(findings)}, **more}
+    stale = [name for name, finding in (("start", "outdated"), ("reload", "certificates")) if finding in findings]
+    host = {"current": "1.0", "unit": {"is_active": "stopped" not in findings, "needs_daemon_reload": False, "stale": stale}}
+    variables: dict[str, t.Any] = {"__sso_state": {"host": host}, "_sso_installation": {"wheels": {"directory": "1.0"}}, **more}
     if keeps is not None:
         variables["_sso_keeps_copy"] = keeps
     if mastership:

@@ -4,6 +4,6 @@
   ansible.builtin.debug:
     msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
   vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'left_out.txt.j2') }}"
+    _sso_table: "{{ lookup('ansible.builtin.template', 'unreachable.txt.j2') }}"
   run_once: true
   when: _sso_left_out | length > 0

@@ -11,16 +11,15 @@
   failed_when: false
 
 - name: Refuse to restart a server that would lose its only keyring
-  ansible.builtin.assert:
-    that: hostvars[_sso_restarting]._sso_keeps_copy or not _sso_server.key_id | default(none, true) or _sso_server.state == 'attached'
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       the master was lost during this run: {{ _sso_restarting }} was not restarted, because it would lose the keyring with which it
       decrypts, and no server after it was restarted. Bring the master back or promote a standby (promote_master.yml -e sso_new_master=HOST),
       then run this again
-    quiet: true
   vars:
     _sso_server: "{{ __sso_now.server | default({}) }}"
   run_once: true
+  when: not hostvars[_sso_restarting]._sso_keeps_copy and _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
 
 - name: Make this version the current one
   ansible.builtin.command:
@@ -31,7 +30,7 @@
     _sso_home: "{{ hostvars[_sso_restarting]._sso_installed_in }}"
   delegate_to: "{{ _sso_restarting }}"
   run_once: true
-  when: not hostvars[_sso_restarting]._sso_is_current
+  when: not hostvars[_sso_restarting]._sso_installation.is_current
 
 # A restart can take longer than a standby waits before it takes over. Earlier versions of ssod have neither takeovers nor pauses.
 - name: Pause takeovers while the master restarts
@@ -98,13 +97,12 @@
       when: *restarts_master
 
 - name: Refuse to restart another server
-  ansible.builtin.assert:
-    that: __sso_after is success
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       {{ _sso_restarting }} was restarted and did not return to its earlier state, so no other server was restarted: {{ _sso_sentence }}.
-      See `journalctl -u ssod` there, fix it, then run this again{{ '' if hostvars[_sso_restarting]._sso_is_current else
+      See `journalctl -u ssod` there, fix it, then run this again{{ '' if hostvars[_sso_restarting]._sso_installation.is_current else
       '; or go back to ' ~ hostvars[_sso_restarting]._sso_version_before ~ ' with the site.yml of its release' }}
-    quiet: true
   vars:
     _sso_sentence: "{{ (__sso_after.server | default({})).sentence | default(__sso_after.msg | default('it does not answer')) }}"
   run_once: true
+  when: __sso_after is failed

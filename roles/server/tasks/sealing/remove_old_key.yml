@@ -16,19 +16,23 @@
   ignore_errors: true
 
 - name: Refuse to destroy a key that the sealed copy may need
-  ansible.builtin.assert:
-    that: __sso_sealed is success
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       the sealed copy of {{ inventory_hostname }} is not under {{ _sso_sealing_names[sso_sealing_provider] }} yet
       ({{ _sso_sealing_now.problem | default('no reason is known', true) }}). Nothing was destroyed, and ssod continues with
       the previous key. Solve the problem and run this again, or restore the previous sealing variables
-    quiet: true
   vars:
     _sso_sealing_now: "{{ (__sso_sealed.server | default({})).sealing | default({}) }}"
+  when: __sso_sealed is failed
 
 # Do this before the old key is deleted. Otherwise, the next start of ssod would fail. systemd reads the change, and ssod needs no restart.
 - name: Give the unit of ssod only the new sealing key
-  ansible.builtin.include_tasks: sealing_unit.yml
+  ansible.builtin.template:
+    src: sealing.conf.j2
+    dest: "{{ _sso_sealing_dropin }}"
+    owner: root
+    group: root
+    mode: "0644"
   vars:
     _sso_sealing_left: []
 

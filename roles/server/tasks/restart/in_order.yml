@@ -21,20 +21,24 @@
   when: inventory_hostname in _sso_outdated
 
 - name: Refuse to restart a server that would lose its only keyring
-  ansible.builtin.assert:
-    that: _sso_keeps_copy or not _sso_server.key_id | default(none, true) or _sso_server.state == 'attached'
-    fail_msg: >-
+  holdfast.sso.refuse:
+    reasons: >-
       new settings or a new version wait for a restart of ssod, and no server was restarted: {{ inventory_hostname }} cannot reach the
       master ({{ _sso_server.master | default('nobody', true) }}), and a restart would delete the keyring with which it decrypts.
       Bring the master back or promote a standby first (promote_master.yml -e sso_new_master=HOST), then run this again
-    quiet: true
   vars:
     _sso_server: "{{ __sso_before.server | default({}) }}"
-  when: inventory_hostname in _sso_outdated
+  when: inventory_hostname in _sso_outdated and not _sso_keeps_copy and _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
   any_errors_fatal: true
 
 - name: Restart one server after the other
-  ansible.builtin.include_tasks: restart_one.yml
+  ansible.builtin.include_tasks: one_server.yml
+  vars:
+    _sso_restarting_operator: "{{ hostvars[_sso_restarting].sso_operator | default(sso_operator) }}"
+    # The server that pauses takeovers while the master restarts: another server of this run or, if there is none, the master itself.
+    _sso_pausing: "{{ ansible_play_batch | difference([_sso_restarting]) | first | default(_sso_restarting) }}"
+    _sso_pausing_operator: "{{ hostvars[_sso_pausing].sso_operator | default(sso_operator) }}"
+    _sso_pausing_for: "a playbook restarts {{ _sso_restarting }}"
   loop: "{{ _sso_outdated }}"
   loop_control:
     loop_var: _sso_restarting

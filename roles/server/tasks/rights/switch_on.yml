@@ -27,7 +27,7 @@
   failed_when: _sso_rights_plan.switches_on and not _sso_rights_plan.adopts
   when: __sso_adoption.adoption.lines | length > 0
 
-# If the run ends between the next tasks, tasks/run.yml of the next run reloads ssod.
+# If the run ends between the next tasks, the next run reloads ssod.
 - name: Switch the check of rights on
   when: _sso_rights_check == 'off'
   block:
@@ -38,7 +38,7 @@
         owner: root
         group: "{{ _sso_config_file.group }}"
         mode: "{{ _sso_config_file.mode }}"
-        validate: "{{ _sso_config_file.validate }}"
+        validate: "{{ _sso_home }}/bin/ssoctl check %s"
       vars:
         _sso_config_file: "{{ _sso_files | first }}"
         _sso_writes_check: true

@@ -16,16 +16,18 @@ import pytest
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2"], "sso_database": ["db1"], "sso_servers": ["m1", "m2"]}
+FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "systemd", "user_id": "root", "fqdn": "m.example.com"}
 ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 
 
 def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
     """What the first task of site.yml about the inventory says of these hosts, in check mode."""
     hosts = {name: LOCAL for names in groups.values() for name in names}
+    variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_parts": []}
     inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
     (directory / "hosts.json").write_text(json.dumps(inventory))
-    role = {"name": "holdfast.sso.server", "tasks_from": "topology"}
-    play = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Look", "ansible.builtin.include_role": role}]}
+    role = {"name": "holdfast.sso.server", "tasks_from": "check_inventory"}
+    play = {"hosts": "all", "gather_facts": False, "vars": {"ansible_facts": FACTS}, "tasks": [{"name": "Check", "ansible.builtin.include_role": role}]}
     (directory / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", str(directory / "hosts.json"), str(directory / "play.json")]
     done = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
@@ -42,12 +44,18 @@ def test_hosts_behind_forwarded_ports_are_refused(tmp_path: pathlib.Path) -> Non
 
 
 @pytest.mark.slow
+def test_a_reason_that_all_servers_share_is_printed_once(tmp_path: pathlib.Path) -> None:
+    output = preflight_output(tmp_path, GROUPS, sso_sealed_cache_max_age="1y", sso_page_listen="0.0.0.0:80")
+    assert [output.count("sso_sealed_cache_max_age is 1y"), output.count("sso_page_listen is 0.0.0.0:80")] == [1, 1]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("groups", "variables"),
     [
         (ALONE, {"ansible_host": "127.0.0.1"}),
         (GROUPS, {"ansible_host": "127.0.0.1", "sso_address": "{{ inventory_hostname }}:7443", "sso_database_host": "db1"}),
-        # A proxy on each server, and an address that only a later play knows.
+        # A proxy on each server, and an address from facts.
         (GROUPS, {"sso_database_host": "127.0.0.1", "sso_address": "{{ ansible_facts.fqdn }}:7443"}),
     ],
 )

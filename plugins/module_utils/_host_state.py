@@ -1,0 +1,124 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this module util is **PRIVATE** to the collection. It can change at any time.
+
+"""Reads what a host has of an environment: files, builds of ssod, and the state of its unit. It returns no content of a secret file."""
+
+from __future__ import annotations
+
+import grp
+import hashlib
+import os
+import pwd
+import re
+import stat
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
+
+CONFIG = "/etc/ssod/ssod.toml"
+SEALED_KEYRING = "/var/lib/ssod/keyring.sealed"
+SQLITE_DATABASE = "/var/lib/ssod/sso.db"
+# The resource agent is removed together with the cluster's resources. While it is there, a cluster chooses the master.
+RESOURCE_AGENT = "/usr/lib/ocf/resource.d/holdfast/sso-master"
+PKCS11_SETTINGS = "/etc/ssod/token.toml"
+SEALING_DROPIN = "/etc/systemd/system/ssod.service.d/sealing.conf"
+
+# Runs a command of the shell, and returns what it prints.
+Shell = t.Callable[[str], str]
+
+
+def read_parts(shell: Shell) -> list[str]:
+    """The parts of an environment on this host, as the filter environment_errors names them."""
+    has_part = {
+        "agent": os.path.exists(RESOURCE_AGENT),
+        "keyring": os.path.exists(SEALED_KEYRING),
+        "sqlite": os.path.isfile(SQLITE_DATABASE) and os.path.getsize(SQLITE_DATABASE) > 0 and bool(find_lines(CONFIG, r'url *= *"sqlite:')),
+        "postgresql": bool(shell("pg_lsclusters --no-header")),
+    }
+    return [part for part, is_there in has_part.items() if is_there]
+
+
+def describe_files(hashed: t.Iterable[str], listed: t.Iterable[str]) -> dict[str, Fields]:
+    """The files that exist, each with its `permissions`, such as `0644 root root`. Those in `hashed` also have their `sha256`."""
+    files: dict[str, Fields] = {path: {"permissions": _format_permissions(os.stat(path))} for path in (*hashed, *listed) if os.path.exists(path)}
+    for path in files.keys() & set(hashed):
+        files[path]["sha256"] = hashlib.sha256(_read(path)).hexdigest()
+    return files
+
+
+def read_builds(root: str) -> Fields:
+    """The directories in `root`, each with the checksum that marks a complete installation, and the name of the current one."""
+    names = [name for name in (os.listdir(root) if os.path.isdir(root) else ()) if name not in ("current", "previous") and not name.startswith(".")]
+    link = os.path.join(root, "current")
+    return {
+        "builds": {name: _read(os.path.join(root, name, ".wheelhouse")).decode(errors="replace").strip() for name in names},
+        "current": os.path.basename(os.readlink(link)) if os.path.islink(link) else "",
+    }
+
+
+def read_rights_check() -> str:
+    """`on` or `off` as in ssod.toml, or `new` without that file."""
+    if not os.path.exists(CONFIG):
+        return "new"
+    return "on" if find_lines(CONFIG, r" *check_rights *= *true") else "off"
+
+
+def read_sealing(pin_file: str | None) -> Fields:
+    return {
+        "is_sealed_by_token": bool(find_lines(SEALED_KEYRING, "pkcs11$")),
+        "token_lines": find_lines(PKCS11_SETTINGS, "(token|key) = "),
+        "unit_lines": find_lines(SEALING_DROPIN, "(SupplementaryGroups|ReadWritePaths)="),
+        "has_pin_file": os.path.exists(pin_file or ""),
+    }
+
+
+def read_unit(shell: Shell, fingerprints: t.Mapping[str, t.Mapping[str, str]]) -> Fields:
+    """The state of ssod.service. `stale` names each fingerprint whose `command` no longer prints what the unit has written to its `stamp`."""
+    output = shell("systemctl show --property ActiveState,UnitFileState,NeedDaemonReload ssod.service")
+    properties = dict(line.split("=", 1) for line in output.splitlines() if "=" in line)
+    return {
+        "is_active": properties.get("ActiveState") in ("active", "reloading"),
+        "is_enabled": properties.get("UnitFileState") == "enabled",
+        "needs_daemon_reload": properties.get("NeedDaemonReload") != "no",
+        "stale": [name for name, each in fingerprints.items() if shell(each["command"]) != _read(each["stamp"]).decode(errors="replace").strip()],
+    }
+
+
+def read_accounts(names: t.Iterable[str]) -> dict[str, list[str]]:
+    """The users that exist, each with the names of its groups."""
+    accounts = {}
+    for name in names:
+        try:
+            user = pwd.getpwnam(name)
+        except KeyError:
+            continue
+        accounts[name] = [_name_of(grp.getgrgid, number) for number in os.getgrouplist(name, user.pw_gid)]
+    return accounts
+
+
+def find_lines(path: str, pattern: str) -> list[str]:
+    """The lines that begin with a match. The file may be binary or missing."""
+    return [line for line in _read(path).decode(errors="replace").split("\n") if re.match(pattern, line)]
+
+
+def _read(path: str) -> bytes:
+    """A file that cannot be read counts as empty. The role refuses a user who is not root, with a better message."""
+    try:
+        with open(path, "rb") as stream:
+            return stream.read()
+    except (FileNotFoundError, NotADirectoryError, PermissionError):
+        return b""
+
+
+def _format_permissions(status: os.stat_result) -> str:
+    return f"{stat.S_IMODE(status.st_mode):04o} {_name_of(pwd.getpwuid, status.st_uid)} {_name_of(grp.getgrgid, status.st_gid)}"
+
+
+def _name_of(lookup: t.Callable[[int], t.Sequence[t.Any]], number: int) -> str:
+    try:
+        return str(lookup(number)[0])
+    except KeyError:
+        return str(number)

@@ -1,0 +1,115 @@
+#!/usr/bin/python
+
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads, in one task, everything on a host that the role server decides on."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+---
+module: host_state
+short_description: "Internal: read what a host has of an environment"
+version_added: 0.2.0
+author:
+  - Holdfast maintainers (!UNKNOWN)
+description:
+  - Reads the state of C(ssod), of its files, of its builds and of its unit. It returns no key.
+  - It succeeds on a host without C(ssod), and if C(ssod) does not answer.
+extends_documentation_fragment:
+  - holdfast.sso._ssod
+  - holdfast.sso._ssod.info_attributes
+  - holdfast.sso._ssod.actiongroup
+options:
+  root:
+    description: The directory with the builds of C(ssod).
+    type: path
+    default: /opt/ssod
+  hashed:
+    description: Files whose permissions and SHA-256 are returned.
+    type: list
+    elements: path
+    default: []
+  listed:
+    description: Files and directories whose permissions are returned. Name secret files here.
+    type: list
+    elements: path
+    default: []
+  accounts:
+    description: Users whose groups are returned.
+    type: list
+    elements: str
+    default: []
+  fingerprints:
+    description: For each name, a C(command) of the shell that prints checksums, and the file C(stamp) to which the unit has written them.
+    type: dict
+    default: {}
+  pin_file:
+    description: The file with the PIN of a token. The module only checks whether it exists.
+    type: path
+seealso:
+  - module: holdfast.sso.server_info
+"""
+
+EXAMPLES = r"""
+- name: Read the state of this host
+  holdfast.sso.host_state:
+    hashed: [/etc/ssod/ssod.toml]
+  register: state
+"""
+
+RETURN = r"""
+host:
+  description: The host's C(parts), C(files), C(builds), C(current) build, C(accounts), C(rights_check), C(sealing) and C(unit).
+  returned: success
+  type: dict
+server:
+  description: As in M(holdfast.sso.server_info), like C(database), C(environment), C(servers), C(rights) and C(snapshots).
+  returned: if C(ssod) answers. Otherwise, C(msg) says why not
+  type: dict
+"""
+
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils import _host_state
+from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
+
+SPEC: dict[str, t.Any] = {
+    "root": {"type": "path", "default": "/opt/ssod"},
+    "hashed": {"type": "list", "elements": "path", "default": []},
+    "listed": {"type": "list", "elements": "path", "default": []},
+    "accounts": {"type": "list", "elements": "str", "default": []},
+    "fingerprints": {"type": "dict", "default": {}},
+    "pin_file": {"type": "path"},
+}
+
+
+def main() -> None:
+    module = SsoModule(SPEC)
+    params = module.params
+
+    def shell(command: str) -> str:
+        return str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
+
+    host = {
+        "parts": _host_state.read_parts(shell),
+        "files": _host_state.describe_files(params["hashed"], params["listed"]),
+        **_host_state.read_builds(params["root"]),
+        "accounts": _host_state.read_accounts(params["accounts"]),
+        "rights_check": _host_state.read_rights_check(),
+        "sealing": _host_state.read_sealing(params["pin_file"]),
+        "unit": _host_state.read_unit(shell, params["fingerprints"]),
+    }
+    try:
+        status = status_view(module.api.get("status"))
+    except SsodError as error:
+        status = {"msg": error.full_message()}
+    module.exit_unchanged(host=host, **status)
+
+
+if __name__ == "__main__":
+    main()

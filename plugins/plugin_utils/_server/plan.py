@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides which task files of the role server have work on a host. It compares what the module host_state has found with what is wanted.
+
+A step is the name of a task file. It depends on what is on the host, not on what this run has changed, so an interrupted run is completed.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import hashlib
+import json
+import re
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights import can_sign
+from ansible_collections.holdfast.sso.plugins.plugin_utils._server.settings import python_version
+
+HostState = t.Mapping[str, t.Any]  # the result of the module host_state
+Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`
+
+STEP_ORDER = (
+    *("identity", "directories", "venv", "keys", "sealing/create_key", "sealing/token", "snapshots", "configure"),
+    *("check_version", "migrate", "refuse_migration", "switch", "start", "restart/outdated"),
+    *("find_signer", "rights/first_start", "enrol_elsewhere", "enrol", "prune", "sealing/remove_old_key", "check_mode"),
+)
+# These have tasks that run once, on the first host. So if one host needs such a step, all hosts take it.
+SHARED_STEPS = {"keys", "migrate", "refuse_migration", "restart/outdated", "find_signer"}
+# These do nothing if no server can be asked, as in a new environment.
+SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
+
+
+def wheelhouse_platforms(facts: t.Iterable[t.Mapping[str, t.Any]]) -> list[str]:
+    """Each kind of host once, such as `3.13 x86_64`."""
+    return sorted({"{}.{} {}".format(*python_version(each), each["architecture"]) for each in facts})
+
+
+@dataclasses.dataclass(frozen=True)
+class Installation:
+    """The arguments of the filter install_plan. plugins/filter/install_plan.yml describes them."""
+
+    state: HostState
+    facts: t.Mapping[str, t.Any]
+    wheelhouses: t.Sequence[t.Mapping[str, t.Any]]
+    user: str
+    operator: str
+    administrators: str
+    directories: t.Sequence[Wanted] = ()
+    check_mode: bool = False
+    is_scratch: bool = False
+    starts_unchecked: bool = False
+
+
+def install_plan(wanted: Installation) -> dict[str, t.Any]:
+    """What a host needs before it can be configured."""
+    host = wanted.state["host"]
+    (platform,) = wheelhouse_platforms([wanted.facts])
+    wheels = next(json.loads(each["stdout"]) for each in wanted.wheelhouses if each["item"] == platform)
+    is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
+    # All servers refuse a removed server until it has a new key. Check mode makes no key.
+    was_removed = (wanted.state.get("server") or {}).get("sentence", "").startswith("REMOVED")
+    is_predicting = wanted.check_mode and (not is_installed or was_removed)
+    is_new = host["rights_check"] == "new"
+    directories = [each for each in wanted.directories if not _has_permissions(host, each)]
+    if wanted.check_mode and wanted.user not in host["accounts"]:
+        directories = [each for each in directories if each["owner"] != wanted.user]  # Ansible would warn of the missing user
+    steps = {
+        "identity": wanted.user not in host["accounts"] or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
+        "directories": directories,
+        "venv": not is_installed,
+        # No ssod runs yet that this could disturb, and the role pki needs the Python of this version.
+        "switch": not host["current"],
+        "find_signer": is_new,
+        "rights/first_start": is_new,
+        "check_mode": is_predicting,
+    }
+    return {
+        "steps": [name for name, is_due in steps.items() if is_due and (name in ("venv", "switch") or not wanted.is_scratch)],
+        "directories": directories,
+        "wheels": wheels,
+        "version_before": re.sub(r"-py[0-9.]+$", "", host["current"]),
+        "is_current": host["current"] in ("", wheels["directory"]),
+        "is_predicting": is_predicting,
+        "is_new": is_new,
+        "rights_check": ("off" if wanted.starts_unchecked else "on") if is_new else host["rights_check"],
+    }
+
+
+@dataclasses.dataclass(frozen=True)
+class Configuration:
+    """The arguments of the filter server_plan. plugins/filter/server_plan.yml describes them."""
+
+    state: HostState
+    installation: t.Mapping[str, t.Any]
+    files: t.Sequence[Wanted]
+    contents: t.Sequence[str]
+    enrolment: t.Mapping[str, t.Any] | None
+    sealing_provider: str
+    sealing_files: t.Sequence[str]
+    old_sealing_files: t.Sequence[str] = ()
+    has_snapshot_work: bool = False
+    lists_keys: bool = False
+    keeps_certificate: bool = True
+    is_added: bool = False
+    check_mode: bool = False
+
+
+def server_plan(wanted: Configuration) -> dict[str, t.Any]:
+    """What a host needs to run ssod with the wanted version and configuration, and to be enrolled."""
+    host, unit, is_current = wanted.state["host"], wanted.state["host"]["unit"], wanted.installation["is_current"]
+    files = _outdated_files(wanted)
+    changes_unit = any(each["read_by"] != "logrotate" for each in files)
+    preparation = {
+        "sealing/create_key": wanted.sealing_provider == "systemd-creds" and not host["files"].keys() >= set(wanted.sealing_files),
+        "sealing/token": wanted.sealing_provider == "pkcs11",
+        "snapshots": wanted.has_snapshot_work,
+    }
+    is_changed = changes_unit or not is_current or not wanted.keeps_certificate or "venv" in wanted.installation["steps"]
+    may_be_outdated = is_changed or any(preparation.values()) or unit["needs_daemon_reload"] or bool(unit["stale"])
+    enrols = wanted.enrolment is not None
+    needs_signer = enrols and not can_sign(wanted.state)
+    steps = {
+        **preparation,
+        "keys": wanted.lists_keys,
+        "configure": files,
+        "check_version": not is_current,
+        # Always, because somebody may have restored a database with an older schema.
+        "migrate": True,
+        "refuse_migration": wanted.is_added,
+        "switch": not unit["is_active"] and not is_current,
+        "start": not (unit["is_active"] and unit["is_enabled"]),
+        "restart/outdated": unit["is_active"] and may_be_outdated,
+        "find_signer": needs_signer,
+        "enrol_elsewhere": needs_signer,
+        "enrol": enrols and (may_be_outdated or not _is_enrolled(wanted.state, wanted.enrolment or {})),
+        # The previous version stays.
+        "prune": len(host["builds"].keys() - {wanted.installation["wheels"]["directory"]}) > 1,
+        "sealing/remove_old_key": wanted.old_sealing_files and not wanted.check_mode,
+    }
+    return {"steps": [name for name, is_due in steps.items() if is_due], "files": files, "changed": changes_unit}
+
+
+def server_steps(names: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], variable: str, has_signer: bool = True) -> list[dict[str, t.Any]]:
+    """The steps of all hosts in one list, each with its `file` and its `hosts`. Each host has its plan in `variable`.
+
+    Every host must include the same list. If the lists of a loop differ, Ansible runs the included files in another order.
+    """
+    plans = {name: list(hostvars[name].get(variable, {}).get("steps", ())) for name in names}
+    steps = []
+    for name in STEP_ORDER:
+        hosts = [host for host, plan in plans.items() if name in plan]
+        if hosts and (has_signer or name not in SIGNER_STEPS):
+            steps.append({"file": f"{name}.yml", "hosts": list(plans) if name in SHARED_STEPS else hosts})
+    return steps
+
+
+def _outdated_files(wanted: Configuration) -> list[Wanted]:
+    """Until a new version is the current one, its files have the suffix `.next`. So the running version can still start with its own."""
+    host = wanted.state["host"]
+    outdated: list[Wanted] = []
+    for file, content in zip(wanted.files, wanted.contents, strict=True):
+        waits = file["read_by"] == "ssod" and not wanted.installation["is_current"]
+        target = {**file, "dest": file["dest"] + (".next" if waits else "")}
+        if not _has_permissions(host, target) or host["files"][target["dest"]]["sha256"] != hashlib.sha256(content.encode()).hexdigest():
+            outdated.append(target)
+    return outdated
+
+
+def _has_permissions(host: t.Mapping[str, t.Any], wanted: Wanted) -> bool:
+    return bool(host["files"].get(wanted["dest"], {}).get("permissions") == f"{wanted['mode']} {wanted['owner']} {wanted['group']}")
+
+
+def _is_enrolled(state: HostState, enrolment: t.Mapping[str, t.Any]) -> bool:
+    return can_sign(state) and any(each.get("signed") and all(each[key] == enrolment[key] for key in enrolment) for each in state["servers"] or ())

@@ -1,0 +1,76 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which task files of the role server have work on a host."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import typing as t
+
+import pytest
+from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import (
+    Configuration,
+    Installation,
+    install_plan,
+    server_plan,
+    server_steps,
+)
+
+BUILD = "0.2.0+ab-py3.13"
+FACTS = {"python": {"version": {"major": 3, "minor": 13}}, "architecture": "x86_64"}
+WHEELHOUSES = [{"item": "3.13 x86_64", "stdout": json.dumps({"directory": BUILD, "sha256": "ab"})}]
+CONFIG = {"dest": "/ssod.toml", "mode": "0640", "owner": "root", "group": "ssod", "read_by": "ssod"}
+ENROLMENT = {"name": "m1", "address": "m1:7443", "may_become_master": True}
+UNIT = {"is_active": True, "is_enabled": True, "needs_daemon_reload": False, "stale": []}
+
+
+def state(signed: bool = True, **host: t.Any) -> dict[str, t.Any]:
+    """A server that needs nothing, unless the arguments say otherwise."""
+    files = {"/ssod.toml": {"permissions": "0640 root ssod", "sha256": hashlib.sha256(b"text").hexdigest()}, "/key.cred": {}}
+    found = {"builds": {BUILD: "ab"}, "current": BUILD, "rights_check": "on", "accounts": {"ssod": [], "root": ["sso-admins"]}, "files": files, "unit": UNIT}
+    status = {"server": {"key_id": "k1"}, "rights": {"checked": True}, "environment": {"master": "m1"}, "servers": [ENROLMENT | {"signed": signed}]}
+    return status | {"host": found | host}
+
+
+def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.Any], dict[str, t.Any]]:
+    installation = install_plan(Installation(found, FACTS, WHEELHOUSES, "ssod", "root", "sso-admins"))
+    return installation, server_plan(Configuration(found, installation, [CONFIG], [content], ENROLMENT, "systemd-creds", ["/key.cred"]))
+
+
+@pytest.mark.parametrize(
+    ("found", "steps"),
+    [
+        (state(), ["migrate"]),
+        (state(signed=False), ["migrate", "enrol"]),
+        (state(accounts={"ssod": [], "root": []}), ["identity", "migrate"]),
+        (state(unit=UNIT | {"is_enabled": False}), ["migrate", "start"]),
+        # Runs that were interrupted: during the installation, and between the configuration and the restart.
+        (state(builds={BUILD: ""}), ["venv", "migrate", "restart/outdated", "enrol"]),
+        (state(unit=UNIT | {"stale": ["start"]}), ["migrate", "restart/outdated", "enrol"]),
+        (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["migrate", "prune"]),
+    ],
+)
+def test_only_steps_with_work_are_planned(found: dict[str, t.Any], steps: list[str]) -> None:
+    installation, plan = plans(found)
+    assert installation["steps"] + plan["steps"] == steps
+
+
+def test_changed_configuration_is_written_and_needs_a_restart() -> None:
+    plan = plans(state(), "other text")[1]
+    assert (plan["files"], plan["changed"], "restart/outdated" in plan["steps"]) == ([CONFIG], True, True)
+
+
+def test_new_version_gets_its_own_configuration_and_is_tested_first() -> None:
+    plan = plans(state(current="0.1.0"))[1]
+    assert [each["dest"] for each in plan["files"]] == ["/ssod.toml.next"]
+    assert plan["steps"] == ["configure", "check_version", "migrate", "restart/outdated", "enrol"]
+
+
+def test_all_hosts_get_one_list_in_one_order() -> None:
+    hostvars = {"a": {"plan": {"steps": ["find_signer", "enrol"]}}, "b": {"plan": {"steps": ["configure", "enrol"]}}}
+    steps = server_steps(["a", "b"], hostvars, "plan")
+    assert [(each["file"], each["hosts"]) for each in steps] == [("configure.yml", ["b"]), ("find_signer.yml", ["a", "b"]), ("enrol.yml", ["a", "b"])]
+    assert [each["file"] for each in server_steps(["a", "b"], hostvars, "plan", has_signer=False)] == ["configure.yml", "enrol.yml"]
