@@ -22,6 +22,12 @@ def test_check_mode_predicts_no_change_on_a_converged_host(check_run: Run) -> No
     assert check_run.changed == 0
 
 
+def test_site_runs_few_tasks_and_warns_of_nothing(check_run: Run) -> None:
+    """Skipped tasks count too, if Ansible prints them. A count does not depend on the machine."""
+    assert check_run.output.count("\nTASK [") <= 35
+    assert "[WARNING]" not in check_run.output
+
+
 def test_site_ends_with_what_a_person_must_know(env: Environment, check_run: Run) -> None:
     summary = check_run.output.partition("SUMMARY of environment")[2]
     end = env.ssh("sso1", "date -u +%F -d \"$(openssl x509 -in /etc/ssod/tls/server.pem -noout -enddate | cut -d= -f2)\"").strip()
