@@ -16,4 +16,4 @@
   register: __sso_left_out
   check_mode: false
   changed_when: false
-  failed_when: false
+  failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop
