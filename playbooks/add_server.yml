@@ -56,7 +56,7 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: wipe
-      when: (__sso_look.server | default({})).sentence | default('') is match('REMOVED')
+      when: (__sso_info.server | default({})).sentence | default('') is match('REMOVED')
   roles:
     - role: holdfast.sso.server
 

@@ -26,10 +26,10 @@ def possible_signers(servers: t.Sequence[str], hostvars: HostVariables) -> list[
     """The servers to ask for the keyring, the most promising first. New hosts and hosts that did not answer are left out."""
 
     def rank(name: str) -> tuple[bool, bool]:
-        return not _has_keyring(hostvars[name].get("__sso_look") or {}), "_sso_rights_check" not in hostvars[name]
+        return not _has_keyring(hostvars[name].get("__sso_info") or {}), "_sso_rights_check" not in hostvars[name]
 
     def may_sign(variables: t.Mapping[str, t.Any]) -> bool:
-        return not variables.get("_sso_is_unconfigured") and not (variables.get("__sso_look") or {}).get("unreachable")
+        return not variables.get("_sso_is_unconfigured") and not (variables.get("__sso_info") or {}).get("unreachable")
 
     return sorted((name for name in servers if may_sign(hostvars[name])), key=rank)
 

@@ -7,4 +7,4 @@
   ignore_unreachable: true
   ignore_errors: true  # the table names servers that do not answer, and later tasks leave them out
   timeout: 15
-  register: __sso_look
+  register: __sso_info

@@ -19,7 +19,7 @@
            if _sso_host in groups['sso_servers'] and _sso_host not in _sso_answering else '' }}
       - >-
         {{ _sso_host ~ ' cannot reach the SSO database, which decides whether a backup fits ('
-           ~ hostvars[_sso_host].__sso_look.database.detail | default('no detail', true) ~ '): bring it back first'
+           ~ hostvars[_sso_host].__sso_info.database.detail | default('no detail', true) ~ '): bring it back first'
            if _sso_host in _sso_answering and not _sso_restore_environment else '' }}
       - >-
         {{ 'there is no backup of ' ~ _sso_restore_environment.current_key_id | default('the current key id') ~ ' in ' ~ _sso_backup_dir

@@ -55,10 +55,10 @@ _sso_configured_now: >-
 
 # The result of tasks/gather_state.yml. If a host or its ssod did not answer, it has no "server".
 _sso_server_states: >-
-  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_look') | map('default', {}))) | dict2items }}
+  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) | dict2items }}
 _sso_answering: "{{ _sso_server_states | selectattr('value.server', 'defined') | map(attribute='key') | list }}"
 _sso_witness: "{{ _sso_server_states | selectattr('key', 'in', ansible_play_hosts) | items2dict | holdfast.sso.server_to_ask or inventory_hostname }}"
-_sso_restore_environment: "{{ hostvars[sso_restore_host].__sso_look.environment if sso_restore_host | default('', true) in _sso_answering else {} }}"
+_sso_restore_environment: "{{ hostvars[sso_restore_host].__sso_info.environment if sso_restore_host | default('', true) in _sso_answering else {} }}"
 
 # Promotion: the candidate is the server that becomes the master. It reports its own state, and that of all other servers.
 _sso_candidate: "{{ sso_new_master | default('', true) }}"

@@ -2,10 +2,10 @@
 # Only this task waits for dead hosts. All later tasks ask only the servers that answered.
 - name: Ask every server for its state
   holdfast.sso.server_info:
-    revocations: "{{ _sso_look_at_revocations | default(false) }}"
+    revocations: "{{ _sso_reads_revocations | default(false) }}"
     caller: "{{ sso_operator }}"
   become: true
   ignore_unreachable: true
   ignore_errors: true  # servers that do not answer are named, and later tasks leave them out
   timeout: 15
-  register: __sso_look
+  register: __sso_info

@@ -15,7 +15,7 @@
     heading: the step "{{ sso_ca_to }}" was refused; the replacement of the CA stays in the step "{{ _sso_ca_step or 'none' }}"
     reasons: >-
       {{ sso_ca_to | holdfast.sso.ca_step_errors(
-           groups=groups, looks=_sso_looks, certificate=_sso_required_certificate if sso_certificate_source == 'environment_ca' else {},
+           groups=groups, looks=_sso_infos, certificate=_sso_required_certificate if sso_certificate_source == 'environment_ca' else {},
            source=sso_certificate_source, engine=sso_database_engine,
            database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem') + _sso_group_errors }}
   vars:

@@ -22,7 +22,7 @@
     _sso_parts_by_host: "{{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_parts'))) }}"
     _sso_environment_errors: >-
       {{ groups | holdfast.sso.environment_errors(
-           looks=_sso_looks, engine=sso_database_engine, database_address=sso_database_address | default('', true),
+           looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
            managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}

@@ -8,7 +8,7 @@
     heading: the removal was refused, and nothing was changed
     reasons: >-
       {{ sso_removed_server | default('', true) | holdfast.sso.removal_errors(
-           groups=groups, looks=_sso_looks, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool) + _sso_group_errors }}
+           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool) + _sso_group_errors }}
   run_once: true
 
 - name: Remove the server, and revoke its certificates

@@ -119,8 +119,8 @@ _sso_database_host: >-
 _sso_group_errors: "{{ groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}"
 
 # What tasks/ask_servers.yml or tasks/environment.yml found on each host, and a summary of it.
-_sso_looks: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_look') | map('default', {}))) }}"
-_sso_summary: "{{ _sso_looks | holdfast.sso.environment_summary(removed=sso_removed_server | default('', true), added=sso_new_server | default('', true)) }}"
+_sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
+_sso_summary: "{{ _sso_infos | holdfast.sso.environment_summary(removed=sso_removed_server | default('', true), added=sso_new_server | default('', true)) }}"
 _sso_answering: "{{ _sso_summary.answering }}"
 _sso_environment_seen: "{{ _sso_summary.environment }}"
 _sso_enrolled: "{{ _sso_summary.enrolled }}"

@@ -35,7 +35,7 @@ LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (c
 def test_the_reason_against_a_restore_is_named(tmp_path: pathlib.Path, host: str | None, server_info: dict[str, t.Any], reason: str) -> None:
     tasks = yaml.safe_load((ROLE / "tasks/restore.yml").read_text(encoding="utf-8"))
     (tmp_path / "passphrase").touch()
-    variables = {"__sso_look": server_info, "sso_control_dir": str(tmp_path), "sso_backup_dir": str(tmp_path), "_sso_restore_file": ""}
+    variables = {"__sso_info": server_info, "sso_control_dir": str(tmp_path), "sso_backup_dir": str(tmp_path), "_sso_restore_file": ""}
     variables |= {"_sso_restore_protection": "passphrase"} | ({"sso_restore_host": host} if host else {})
     files = [str(ROLE / path) for path in ("defaults/main.yml", "vars/main.yml")]
     refuse = next(task for task in tasks if task["name"].startswith("Refuse a restore"))

@@ -27,7 +27,7 @@ def test_the_ca_of_others_is_not_rotated(tmp_path: pathlib.Path, variables: dict
     play = {
         "hosts": "all",
         "gather_facts": False,
-        "vars": {"__sso_look": server_info, "sso_certificate_source": "files", "sso_pki_dir": str(tmp_path), "sso_control_dir": str(tmp_path), **variables},
+        "vars": {"__sso_info": server_info, "sso_certificate_source": "files", "sso_pki_dir": str(tmp_path), "sso_control_dir": str(tmp_path), **variables},
         "vars_files": [str(ROLES / path) for path in ("server/defaults/main.yml", "server/vars/main.yml", "pki/vars/main.yml")],
         "tasks": [task],
     }

@@ -86,11 +86,11 @@ def test_a_new_server_checks_unless_its_environment_never_has(answers: list[dict
 
 def test_servers_with_the_keyring_are_asked_first_and_lost_ones_never() -> None:
     hostvars = {
-        "lost": {"__sso_look": DOWN},
+        "lost": {"__sso_info": DOWN},
         "new": {"_sso_rights_check": "on", "_sso_is_unconfigured": True},
         "outside": {},
         "inside": {"_sso_rights_check": "on"},
-        "holder": {"__sso_look": info()},
+        "holder": {"__sso_info": info()},
     }
     assert possible_signers(list(hostvars), hostvars) == ["holder", "inside", "outside"]
 
