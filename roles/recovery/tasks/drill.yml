@@ -1,6 +1,11 @@
 ---
 # Checks in a temporary place on this host whether the environment could be recovered from its snapshot and from its dump, and writes a report.
 # Nothing in the environment changes.
+- name: Refuse check mode
+  holdfast.sso.refuse:
+    reasons: "a drill must write to its scratch place, and it changes nothing in the environment: run it without --check"
+  when: ansible_check_mode
+
 - name: Find the complete pairs of backup_environment.yml
   ansible.builtin.find:
     paths: "{{ _sso_environment_backup_dir }}"
