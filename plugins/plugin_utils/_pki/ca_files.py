@@ -43,7 +43,10 @@ def make_ca(files: ControlNodeFiles, stem: str, environment: str, days: int, *, 
         files.write_public(crl, ca.update_crl(authority, None, inherited_revocations(files, stem), utc_now()) or b"")
     files.write_public(certificate, new_certificate)
     # Print this at once, because people must read it even if the run is interrupted later.
-    message = f"A CA WAS MADE. Keep a copy of {directory}, and share it with everybody who runs these playbooks (docs/operations/control-node.md)"
+    message = (
+        f"A CA WAS MADE in {directory}. Keep a copy of it and of the whole folder sso_control_dir,"
+        " and share them with everybody who runs these playbooks (docs/operations/control-node.md)"
+    )
     return {**result, "msg": message, "_ansible_verbose_always": True}
 
 

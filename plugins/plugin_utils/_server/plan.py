@@ -133,7 +133,8 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
         "refuse_migration": wanted.is_added,
         "switch": not unit["is_active"] and not is_current,
         "start": not (unit["is_active"] and unit["is_enabled"]),
-        "restart/outdated": unit["is_active"] and may_be_outdated,
+        # systemd restarts a failed ssod as soon as a step repairs the cause, perhaps before the other steps.
+        "restart/outdated": may_be_outdated and (unit["is_active"] or not wanted.installation["is_new"]),
         "find_signer": needs_signer,
         "enrol_elsewhere": needs_signer,
         "enrol": enrols and (may_be_outdated or not _is_enrolled(wanted.state, wanted.enrolment or {})),

@@ -63,6 +63,11 @@ def test_changed_configuration_is_written_and_needs_a_restart() -> None:
     assert (plan["files"], plan["changed"], "restart/outdated" in plan["steps"]) == ([CONFIG], True, True)
 
 
+def test_failing_server_is_checked_again_because_it_may_start_before_its_new_configuration_is_written() -> None:
+    plan = plans(state(unit=UNIT | {"is_active": False}), "other text")[1]
+    assert plan["steps"] == ["configure", "migrate", "start", "restart/outdated", "enrol"]
+
+
 def test_new_version_gets_its_own_configuration_and_is_tested_first() -> None:
     plan = plans(state(current="0.1.0"))[1]
     assert [each["dest"] for each in plan["files"]] == ["/ssod.toml.next"]
