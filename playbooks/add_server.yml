@@ -24,7 +24,7 @@
         tasks_from: add
 
 - name: Allow the server in the SSO database
-  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false

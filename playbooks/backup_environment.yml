@@ -3,7 +3,7 @@
 # Writes a dump of the SSO database and a matching backup of the master secret to this control node. Fails if the values in the dump cannot
 # be decrypted with the backup.
 - name: Refuse a run without the SSO database or without a server
-  hosts: "{{ 'sso_servers:sso_database' if 'sso_database' in groups else 'sso_servers' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', otherwise='sso_servers') }}"
   strategy: linear
   gather_facts: false
   any_errors_fatal: true

@@ -3,7 +3,7 @@
 # Checks that this control node has the files of the hosts' environment (docs/operations/control-node.md). It changes no host. It runs first in
 # playbooks that issue certificates or make a backup. With sso_makes_backup: false, the passphrase of the backups is not needed.
 - name: Refuse a control node without the environment's files
-  hosts: "{{ ['sso_servers', 'sso_database', 'sso_monitoring'] | select('in', groups) | join(':') or 'sso_servers' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', 'sso_monitoring', otherwise='sso_servers') }}"
   become: true
   strategy: linear
   gather_facts: false

@@ -10,7 +10,7 @@
     sso_makes_backup: false
 
 - name: Refuse a recovery that cannot work
-  hosts: "{{ 'sso_servers:sso_database' if 'sso_database' in groups else 'sso_servers' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', otherwise='sso_servers') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -28,7 +28,7 @@
         tasks_from: recover_preflight
 
 - name: Run an SSO database
-  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false

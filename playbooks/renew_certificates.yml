@@ -7,7 +7,7 @@
     sso_makes_backup: false
 
 - name: Renew the certificate of the SSO database
-  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -43,7 +43,7 @@
         tasks_from: certificates
 
 - name: Renew the certificate of Prometheus
-  hosts: "{{ 'sso_monitoring' if 'sso_monitoring' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_monitoring') }}"
   become: true
   strategy: linear
   gather_facts: false

@@ -17,7 +17,7 @@
         tasks_from: ca_step
 
 - name: Apply the step to the SSO database
-  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -51,7 +51,7 @@
       when: _sso_ca_applies
 
 - name: Apply the step to Prometheus
-  hosts: "{{ 'sso_monitoring' if 'sso_monitoring' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_monitoring') }}"
   become: true
   strategy: linear
   gather_facts: false

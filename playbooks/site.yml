@@ -2,13 +2,12 @@
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
 # One task reads the facts for all plays, because gather_facts would keep old facts if ansible.cfg has `gathering = smart`.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
-# A play for a group that the inventory lacks has the pattern `!all`, because Ansible warns of unknown groups.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
 
 - name: Check which hosts answer, and refuse what cannot work before anything is changed
-  hosts: &environment "{{ ['sso_servers', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring']
-    | select('in', groups) | join(':') or 'all' }}"
+  hosts: &environment "{{ groups | holdfast.sso.host_pattern(
+    'sso_servers', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring', otherwise='all') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -21,7 +20,7 @@
         tasks_from: environment
 
 - name: Run the quorum device
-  hosts: "{{ 'sso_quorum_device' if 'sso_quorum_device' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_quorum_device') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -33,7 +32,7 @@
         tasks_from: quorum_device
 
 - name: Form the cluster
-  hosts: "{{ 'sso_cluster' if 'sso_cluster' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -46,7 +45,7 @@
       when: not (sso_topology == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
 
 - name: Run the SSO database
-  hosts: "{{ 'sso_database' if 'sso_database' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -72,7 +71,7 @@
         _sso_is_checked: true
 
 - name: Let the cluster choose the master
-  hosts: "{{ 'sso_cluster' if 'sso_cluster' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -104,7 +103,7 @@
       when: *some_server_is_configured
 
 - name: Monitor the environment
-  hosts: "{{ 'sso_monitoring' if 'sso_monitoring' in groups else '!all' }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_monitoring') }}"
   become: true
   strategy: linear
   gather_facts: false
