@@ -48,10 +48,6 @@
   any_errors_fatal: true
   vars: *fast
   pre_tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python, service_mgr, user]
-
     - name: Reset a host that was removed before
       ansible.builtin.include_role:
         name: holdfast.sso.server

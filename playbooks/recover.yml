@@ -34,10 +34,6 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
-  pre_tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", distribution, platform, python]
   tasks:
     - name: Run an SSO database
       ansible.builtin.include_role:
@@ -51,10 +47,6 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
-  pre_tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python, service_mgr, user]
   tasks:
     - name: Install ssod
       ansible.builtin.include_role:
@@ -69,10 +61,6 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
-  pre_tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python]
   tasks:
     - name: Recover the SSO database
       ansible.builtin.include_role:
@@ -87,10 +75,6 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
-  pre_tasks:
-    - name: Read the type of the host
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", platform, python, service_mgr, user]
   tasks:
     - name: Read what was recovered
       ansible.builtin.include_role:

@@ -1,6 +1,5 @@
 ---
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
-# One task reads the facts for all plays, because gather_facts would keep old facts if ansible.cfg has `gathering = smart`.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml

@@ -6,8 +6,13 @@
 
 from __future__ import annotations
 
+import typing as t
+
 from ansible_collections.holdfast.sso.plugins.action.server_info import ActionModule as ServerInfoAction
 
 
 class ActionModule(ServerInfoAction):
     """Has the same options and results as the module."""
+
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        return dict(self._task.args.get("known") or super().run(tmp, task_vars))

@@ -12,10 +12,6 @@ DOCUMENTATION:
       description: The result of M(holdfast.sso.host_state).
       type: dict
       required: true
-    facts:
-      description: The facts of the host.
-      type: dict
-      required: true
     wheelhouses:
       description: The registered results of the task that builds the wheelhouses.
       type: list
@@ -50,7 +46,7 @@ DOCUMENTATION:
 EXAMPLES: |
   - name: Show what must be installed
     ansible.builtin.debug:
-      msg: "{{ state | holdfast.sso.install_plan(facts=ansible_facts, wheelhouses=built.results, user='ssod', operator='root', administrators='sso-admins') }}"
+      msg: "{{ state | holdfast.sso.install_plan(wheelhouses=built.results, user='ssod', operator='root', administrators='sso-admins') }}"
 
 RETURN:
   _value:

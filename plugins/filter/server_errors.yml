@@ -16,8 +16,8 @@ DOCUMENTATION:
       description: The groups of the inventory.
       type: dict
       required: true
-    facts:
-      description: The facts of the host.
+    platform:
+      description: The C(host.platform) of M(holdfast.sso.host_state).
       type: dict
       required: true
     address:
@@ -71,7 +71,7 @@ DOCUMENTATION:
 EXAMPLES: |
   - name: Check this server
     ansible.builtin.debug:
-      msg: "{{ inventory_hostname | holdfast.sso.server_errors(groups=groups, facts=ansible_facts, address='m1:7443', listen='[::]:7443') }}"
+      msg: "{{ inventory_hostname | holdfast.sso.server_errors(groups=groups, platform=state.host.platform, address='m1:7443', listen='[::]:7443') }}"
 
 RETURN:
   _value:

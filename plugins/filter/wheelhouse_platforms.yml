@@ -9,7 +9,7 @@ DOCUMENTATION:
     - Names each combination of Python and architecture once.
   options:
     _input:
-      description: The facts of each host.
+      description: The C(host.platform) of M(holdfast.sso.host_state), for each host.
       type: list
       elements: dict
       required: true
@@ -17,7 +17,7 @@ DOCUMENTATION:
 EXAMPLES: |
   - name: Show this host's platform
     ansible.builtin.debug:
-      msg: "{{ [ansible_facts] | holdfast.sso.wheelhouse_platforms }}"
+      msg: "{{ [state.host.platform] | holdfast.sso.wheelhouse_platforms }}"
 
 RETURN:
   _value:

@@ -14,6 +14,7 @@ import os
 import pwd
 import re
 import stat
+import sys
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
@@ -28,6 +29,17 @@ SEALING_DROPIN = "/etc/systemd/system/ssod.service.d/sealing.conf"
 
 # Runs a command of the shell, and returns what it prints.
 Shell = t.Callable[[str], str]
+
+
+def read_platform() -> Fields:
+    """What the role server needs of Ansible's facts. The module setup takes longer to read them than this module takes for everything."""
+    return {
+        "python": "{}.{}".format(*sys.version_info),
+        "python_executable": sys.executable,
+        "architecture": os.uname().machine,
+        "has_systemd": os.path.isdir("/run/systemd/system"),
+        "user": _name_of(pwd.getpwuid, os.geteuid()),
+    }
 
 
 def read_parts(shell: Shell) -> list[str]:

@@ -170,6 +170,7 @@ SPEC: dict[str, t.Any] = {
         },
     },
 }
+NOT_DEBIAN = 'this role supports only Debian\'s PostgreSQL. Run the database yourself, and set sso_database_engine to "external" and sso_database_url'
 SSO_DATABASE_QUERY = """SELECT json_build_object(
   'role', (SELECT json_build_object('may_log_in', rolcanlogin, 'settings', rolconfig,
              'has_other_rights', rolsuper OR rolcreatedb OR rolcreaterole OR rolreplication OR rolbypassrls)
@@ -243,6 +244,8 @@ def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: d
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    if not os.path.exists("/etc/debian_version"):
+        module.fail_json(msg="refused", refusals=[NOT_DEBIAN])
     missing = find_missing_packages(module, module.params["packages"])
     clusters = list_clusters(module)
     cluster = choose_cluster(clusters, module.params["cluster"])

@@ -23,32 +23,40 @@ extends_documentation_fragment:
   - holdfast.sso._ssod.info_attributes
   - holdfast.sso._ssod.actiongroup
 options:
-  root:
-    description: The directory with the builds of C(ssod).
-    type: path
-    default: /opt/ssod
-  hashed:
-    description: Files whose permissions and SHA-256 are returned.
-    type: list
-    elements: path
-    default: []
-  listed:
-    description: Files and directories whose permissions are returned. Name secret files here.
-    type: list
-    elements: path
-    default: []
-  accounts:
-    description: Users whose groups are returned.
-    type: list
-    elements: str
-    default: []
-  fingerprints:
-    description: For each name, a C(command) of the shell that prints checksums, and the file C(stamp) to which the unit has written them.
+  read:
+    description: What to read, besides the things that the module always returns.
     type: dict
     default: {}
-  pin_file:
-    description: The file with the PIN of a token. The module only checks whether it exists.
-    type: path
+    suboptions:
+      root:
+        description: The directory with the builds of C(ssod).
+        type: path
+        default: /opt/ssod
+      hashed:
+        description: Files whose permissions and SHA-256 are returned.
+        type: list
+        elements: path
+        default: []
+      listed:
+        description: Files and directories whose permissions are returned. Name secret files here.
+        type: list
+        elements: path
+        default: []
+      accounts:
+        description: Users whose groups are returned.
+        type: list
+        elements: str
+        default: []
+      fingerprints:
+        description: For each name, a C(command) of the shell that prints checksums, and the file C(stamp) to which the unit has written them.
+        type: dict
+        default: {}
+      pin_file:
+        description: The file with the PIN of a token. The module only checks whether it exists.
+        type: path
+  known:
+    description: An earlier result. If it is given, the task returns it, and does not connect to the host.
+    type: dict
 seealso:
   - module: holdfast.sso.server_info
 """
@@ -56,13 +64,14 @@ seealso:
 EXAMPLES = r"""
 - name: Read the state of this host
   holdfast.sso.host_state:
-    hashed: [/etc/ssod/ssod.toml]
+    read:
+      hashed: [/etc/ssod/ssod.toml]
   register: state
 """
 
 RETURN = r"""
 host:
-  description: The host's C(parts), C(files), C(builds), C(current) build, C(accounts), C(rights_check), C(sealing) and C(unit).
+  description: The host's C(platform), C(parts), C(files), C(builds), C(current) build, C(accounts), C(rights_check), C(sealing) and C(unit).
   returned: success
   type: dict
 server:
@@ -78,7 +87,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoMod
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
 
-SPEC: dict[str, t.Any] = {
+READ_SPEC: dict[str, t.Any] = {
     "root": {"type": "path", "default": "/opt/ssod"},
     "hashed": {"type": "list", "elements": "path", "default": []},
     "listed": {"type": "list", "elements": "path", "default": []},
@@ -86,16 +95,18 @@ SPEC: dict[str, t.Any] = {
     "fingerprints": {"type": "dict", "default": {}},
     "pin_file": {"type": "path"},
 }
+SPEC: dict[str, t.Any] = {"read": {"type": "dict", "default": {}, "options": READ_SPEC}, "known": {"type": "dict"}}
 
 
 def main() -> None:
     module = SsoModule(SPEC)
-    params = module.params
+    params = module.params["read"]
 
     def shell(command: str) -> str:
         return str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
 
     host = {
+        "platform": _host_state.read_platform(),
         "parts": _host_state.read_parts(shell),
         "files": _host_state.describe_files(params["hashed"], params["listed"]),
         **_host_state.read_builds(params["root"]),

@@ -63,6 +63,17 @@ def test_servers_work_with_a_newer_compatible_schema(fleet: FleetFactory, empty_
     assert m1.decrypt(s1.encrypt(b"after")) == b"after"
 
 
+def test_status_says_when_an_older_schema_was_restored_under_a_running_server(fleet: FleetFactory, empty_url: str) -> None:
+    """site.yml migrates only if the status does not say that the schema fits."""
+    m1 = fleet("m1", url=empty_url)["m1"]
+    assert m1.ok("GET", "/v1/status")["database"]["schema_fits"] is True
+    engine = create_database_engine(empty_url)
+    with engine.begin() as connection:
+        connection.execute(text("UPDATE alembic_version SET version_num = '0010'"))
+    engine.dispose()
+    assert m1.ok("GET", "/v1/status")["database"]["schema_fits"] is False
+
+
 def last_message(server: Server) -> str:
     """The last message of a server that stops during its start."""
     assert server.process is not None

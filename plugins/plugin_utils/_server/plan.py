@@ -18,7 +18,6 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights import can_sign
-from ansible_collections.holdfast.sso.plugins.plugin_utils._server.settings import python_version
 
 HostState = t.Mapping[str, t.Any]  # the result of the module host_state
 Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`
@@ -34,9 +33,9 @@ SHARED_STEPS = {"keys", "migrate", "refuse_migration", "restart/outdated", "find
 SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
 
 
-def wheelhouse_platforms(facts: t.Iterable[t.Mapping[str, t.Any]]) -> list[str]:
+def wheelhouse_platforms(platforms: t.Iterable[t.Mapping[str, t.Any]]) -> list[str]:
     """Each kind of host once, such as `3.13 x86_64`."""
-    return sorted({"{}.{} {}".format(*python_version(each), each["architecture"]) for each in facts})
+    return sorted({f"{each['python']} {each['architecture']}" for each in platforms})
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,7 +43,6 @@ class Installation:
     """The arguments of the filter install_plan. plugins/filter/install_plan.yml describes them."""
 
     state: HostState
-    facts: t.Mapping[str, t.Any]
     wheelhouses: t.Sequence[t.Mapping[str, t.Any]]
     user: str
     operator: str
@@ -58,7 +56,7 @@ class Installation:
 def install_plan(wanted: Installation) -> dict[str, t.Any]:
     """What a host needs before it can be configured."""
     host = wanted.state["host"]
-    (platform,) = wheelhouse_platforms([wanted.facts])
+    (platform,) = wheelhouse_platforms([host["platform"]])
     wheels = next(json.loads(each["stdout"]) for each in wanted.wheelhouses if each["item"] == platform)
     is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
     # All servers refuse a removed server until it has a new key. Check mode makes no key.
@@ -128,8 +126,8 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
         "keys": wanted.lists_keys,
         "configure": files,
         "check_version": not is_current,
-        # Always, because somebody may have restored a database with an older schema.
-        "migrate": True,
+        # A new configuration may name another database, and somebody may have restored one with an older schema.
+        "migrate": may_be_outdated or wanted.is_added or not wanted.state.get("database", {}).get("schema_fits"),
         "refuse_migration": wanted.is_added,
         "switch": not unit["is_active"] and not is_current,
         "start": not (unit["is_active"] and unit["is_enabled"]),

@@ -31,7 +31,7 @@ class ServerSettings:
 
     name: str
     groups: Groups
-    facts: t.Mapping[str, t.Any]
+    platform: t.Mapping[str, t.Any]
     address: str
     listen: str
     topology: str = STANDBY_TOPOLOGY
@@ -61,26 +61,21 @@ def duration_seconds(duration: str | int) -> int:
     return int(match[1]) * _SECONDS[match[2]]
 
 
-def python_version(facts: t.Mapping[str, t.Any]) -> tuple[int, int]:
-    version = facts["python"]["version"]
-    return int(version["major"]), int(version["minor"])
-
-
 def server_errors(settings: ServerSettings) -> list[str]:
     """Every reason why this server cannot run with these variables."""
     return [*_host_errors(settings), *_address_errors(settings), *_database_errors(settings), *_feature_errors(settings)]
 
 
 def _host_errors(settings: ServerSettings) -> t.Iterator[str]:
-    name, facts, python = settings.name, settings.facts, python_version(settings.facts)
+    name, platform = settings.name, settings.platform
     if name not in settings.servers:
         yield f"{name} is not in group sso_servers: add it there, or to sso_master or sso_standbys below it"
-    if python < MIN_PYTHON:
-        yield f"Python is {python[0]}.{python[1]} on {name}: ssod needs 3.11 or newer (Debian 12)"
-    if facts["service_mgr"] != "systemd":
+    if tuple(map(int, platform["python"].split("."))) < MIN_PYTHON:
+        yield f"Python is {platform['python']} on {name}: ssod needs 3.11 or newer (Debian 12)"
+    if not platform["has_systemd"]:
         yield f"{name} is not run by systemd, which starts ssod and unseals its key"
-    if facts["user_id"] != "root":
-        yield f"Ansible is {facts['user_id']} on {name}: let it become root (become: true)"
+    if platform["user"] != "root":
+        yield f"Ansible is {platform['user']} on {name}: let it become root (become: true)"
 
 
 def _address_errors(settings: ServerSettings) -> t.Iterator[str]:

@@ -1,4 +1,8 @@
 ---
+- name: Read the type of this host
+  ansible.builtin.setup:
+    gather_subset: ["!all", "!min", distribution]
+
 # Prints a line for each of these: who wrote corosync.conf, the cluster's name, each member with its id, whether there are resources, and
 # the difference between this host's clock and the control node's. The task is quick, so the difference is exact enough.
 - name: Check whether this host is a member of a cluster

@@ -9,9 +9,5 @@
         else: >-
           sso_database_engine is "{{ sso_database_engine }}", yet {{ inventory_hostname }} is in group sso_database: take the
           host out of the group, or remove sso_database_engine
-      - holds: "{{ ansible_facts['os_family'] == 'Debian' }}"
-        else: >-
-          {{ inventory_hostname }} runs {{ ansible_facts['distribution'] }}: this role supports only Debian's PostgreSQL. Run the database
-          yourself and set sso_database_engine to "external" and sso_database_url
       - holds: "{{ _sso_server_names | length > 0 }}"
         else: "group sso_servers is empty: PostgreSQL lets in only the SSO servers that the inventory names"

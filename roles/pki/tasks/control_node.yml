@@ -28,7 +28,7 @@
     _sso_cas_found: "{{ ansible_play_hosts_all | map('extract', hostvars, ['__sso_found', 'stdout']) | select('defined') | select }}"
     _sso_lacks_passphrase: "{{ _sso_passphrase_file != '' and _sso_passphrase_file is not file and not sso_backup_new_passphrase | default(false) | bool }}"
     _sso_questions:
-      addresses: "{{ _sso_addresses_to_find | length > 0 }}"
+      facts: "{{ _sso_variables_without_facts | length > 0 }}"
       other_hosts: "{{ _sso_other_hosts | length > 0 and _sso_cas_found | length == 0 }}"
       backup: >-
         {{ sso_makes_backup | default(true) | bool and _sso_lacks_passphrase and 'sso_servers' in group_names and __sso_found.stdout | default('') != '' }}

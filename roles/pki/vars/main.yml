@@ -45,11 +45,10 @@ _sso_certificate_sources: >-
   {{ dict(['certificate', 'key', 'ca'] | zip(found)) }}
 _sso_certificate_key: "{{ sso_certificate_directory }}/server.key"
 _sso_certificate_key_mode: "{{ '0600' if sso_certificate_owner != 'root' else '0640' }}"
-# The variables that take an address of this host from facts, if these facts were not read yet.
-_sso_addresses_to_find: >-
+# The variables that may refer to facts which were not read yet. to_json evaluates lists and dictionaries completely.
+_sso_variables_without_facts: >-
   {%- set found = [] -%}
-  {%- for name in hostvars[inventory_hostname]
-      if name is match('sso_(.*_)?(address|host|listen|names)$') and hostvars[inventory_hostname][name] is undefined -%}
+  {%- for name in hostvars[inventory_hostname] if name is match('sso_') and hostvars[inventory_hostname][name] | to_json is undefined -%}
   {%- set _ = found.append(name) -%}
   {%- endfor -%}
   {{ found }}

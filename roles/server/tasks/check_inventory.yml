@@ -1,10 +1,10 @@
 ---
 - name: Check the variables of each server
   ansible.builtin.set_fact:
-    _sso_parts: "{{ _sso_found_parts }}"
+    _sso_parts: "{{ _sso_found_host.parts }}"
     _sso_server_errors: >-
       {{ inventory_hostname | holdfast.sso.server_errors(
-           groups=groups, facts=ansible_facts, address=sso_address, listen=sso_listen, topology=sso_topology, promotion=sso_promotion,
+           groups=groups, platform=_sso_found_host.platform, address=sso_address, listen=sso_listen, topology=sso_topology, promotion=sso_promotion,
            engine=sso_database_engine, database_host=_sso_database_host, database_url=sso_database_url | default(''),
            database_ansible_host=hostvars[groups['sso_database'] | default([]) | first | default(inventory_hostname)].ansible_host | default(''),
            page_listen=sso_page_listen, local_api_listen=sso_local_api_listen, cache_max_age=sso_sealed_cache_max_age,

@@ -1,11 +1,17 @@
 ---
+- name: Read the state of this host
+  ansible.builtin.import_tasks: gather_state.yml
+  vars:
+    # The plays between environment.yml and this one can only matter to a server that did not work then.
+    _sso_known_state: "{{ __sso_info if _sso_is_checked and __sso_info.server.can_encrypt | default(false) and __sso_info.database.reachable else {} }}"
+
 - name: Build the wheelhouse on the control node
   ansible.builtin.command:
     argv: >-
       {{ [sso_wheelhouse_python, role_path ~ '/files/wheelhouse', '--cache', sso_wheelhouse | holdfast.sso.full_path,
           '--python', item.split()[0], '--architecture', item.split()[1]]
          + (['--without-dependencies'] if sso_install_from == 'index' else []) }}
-  loop: "{{ ansible_play_hosts | map('extract', hostvars, 'ansible_facts') | holdfast.sso.wheelhouse_platforms }}"
+  loop: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) | holdfast.sso.wheelhouse_platforms }}"
   loop_control:
     label: "Python {{ item }}"
   vars:
@@ -19,9 +25,6 @@
   # Check mode needs this too, because it compares the hosts with the wheelhouse.
   check_mode: false
 
-- name: Read the state of this host
-  ansible.builtin.import_tasks: gather_state.yml
-
 - name: Decide what must be installed
   ansible.builtin.set_fact:
     _sso_installation: "{{ _sso_decided }}"
@@ -34,7 +37,7 @@
   vars:
     _sso_decided: >-
       {{ __sso_state | holdfast.sso.install_plan(
-           facts=ansible_facts, wheelhouses=__sso_wheelhouses.results, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
+           wheelhouses=__sso_wheelhouses.results, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
            directories=_sso_directories, check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked) }}
 
 - name: Install ssod

@@ -12,5 +12,5 @@
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   ansible.builtin.import_tasks: check_inventory.yml
   vars:
-    _sso_found_parts: "{{ __sso_state.host.parts }}"
+    _sso_found_host: "{{ __sso_state.host }}"
     _sso_is_server: true

@@ -15,8 +15,8 @@
   environment:
     TARGET: "{{ _sso_home }}"
     CHECKSUM: "{{ _sso_wheels.sha256 }}"
-    PYTHON: "{{ ansible_facts['python']['version']['major'] }}.{{ ansible_facts['python']['version']['minor'] }}"
-    ANSIBLE_PYTHON: "{{ ansible_facts['python']['executable'] }}"
+    PYTHON: "{{ _sso_platform.python }}"
+    ANSIBLE_PYTHON: "{{ _sso_platform.python_executable }}"
     INSTALL_FROM: "{{ sso_install_from }}"
     INDEX_URL: "{{ sso_index_url | default('', true) }}"
   changed_when: true

@@ -93,6 +93,20 @@ _sso_fingerprint_at_reload: >-
   { sha256sum {{ ['ca.pem', 'server.key', 'server.pem'] | map('regex_replace', '^', _sso_etc ~ '/tls/') | join(' ') }};
   grep ^check_rights {{ _sso_config }}; } 2>/dev/null
 
+# The options of the module host_state, and the platform that it has found.
+_sso_state_to_read:
+  root: "{{ _sso_root }}"
+  hashed: "{{ _sso_all_files | map(attribute='dest') | product(['', '.next']) | map('join') + [_sso_sealing_token] }}"
+  listed: >-
+    {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config] + _sso_rclone_programs
+       + _sso_directories | map(attribute='dest') }}
+  accounts: ["{{ _sso_user }}", "{{ sso_operator }}"]
+  pin_file: "{{ sso_sealing_pin_file | default('', true) }}"
+  fingerprints:
+    start: {command: "{{ _sso_fingerprint_at_start }}", stamp: "{{ _sso_stamp_of_start }}"}
+    reload: {command: "{{ _sso_fingerprint_at_reload }}", stamp: "{{ _sso_stamp_of_reload }}"}
+_sso_platform: "{{ __sso_state.host.platform }}"
+
 # Servers that need a restart, in this order. Check mode writes nothing, so it also counts the files that it would write.
 _sso_outdated: "{{ ansible_play_batch | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"
 _sso_written: [_sso_plan, __sso_sealing, __sso_sealing_pin, __sso_sealing_token]

@@ -35,6 +35,18 @@ def test_a_later_play_knows_an_address_that_is_made_from_facts(tmp_path: pathlib
 
 
 @pytest.mark.slow
+def test_any_variable_may_refer_to_facts_even_inside_a_list(tmp_path: pathlib.Path) -> None:
+    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "sso_snapshot_places": ["/mnt/{{ ansible_facts.system }}"]}
+    (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
+    use = {"ansible.builtin.copy": {"content": "{{ sso_snapshot_places[0] }}", "dest": f"{tmp_path}/known"}}
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]} for task in (FIRST_TASK, use)]))
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", f"sso_control_dir={tmp_path}"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout
+    assert (tmp_path / "known").read_text() == "/mnt/Linux"
+
+
+@pytest.mark.slow
 def test_monitoring_reads_the_addresses_of_hosts_that_are_not_in_the_run(tmp_path: pathlib.Path) -> None:
     """With --limit, no earlier play has read their facts."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}

@@ -88,6 +88,7 @@ class Database(ApiAnswer, frozen=True, kw_only=True):
     reachable: bool
     kind: DatabaseKind
     detail: str | None = None
+    schema_fits: bool | None = None
 
 
 class Environment(ApiAnswer, frozen=True, kw_only=True):

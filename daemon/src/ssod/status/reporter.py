@@ -2,12 +2,16 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import cast
 
 from ssod import __version__
+from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
+from ssod.db.schema_version import find_schema_incompatibility
+from ssod.errors import DatabaseUnavailable
 from ssod.failover.eligibility import MAX_DATABASE_SILENCE_SECONDS, MasterEligibilityChecker
 from ssod.failover.pauses import TakeoverService
 from ssod.failover.takeover_routes import candidate_answer, takeovers_answer
@@ -46,18 +50,28 @@ class StatusReporter(ServiceBase):
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
         self._audit = context.audit
-        self._database_kind = context.database.dialect_name
+        self._database = context.database
         self._server_states = ServerStates(context.node, context.ha.followers)
         self._started_at = context.node.clock.monotonic()
 
     async def sync_and_build_status(self) -> schemas.Status:
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._node_sync.sync_if_stale(reports=True)
-        if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
-            await asyncio.gather(self._refresh_takeovers(), self._rights.check_if_due(), self._snapshots.try_refresh())
-        return await self.build_status()
+        if self._node.view.environment is None:  # do not wait a second time for a database that does not answer
+            return await self.build_status()
+        schema_fits, *_ = await asyncio.gather(
+            self._check_schema(), self._refresh_takeovers(), self._rights.check_if_due(), self._snapshots.try_refresh()
+        )
+        return await self.build_status(schema_fits)
 
-    async def build_status(self) -> schemas.Status:
+    async def _check_schema(self) -> bool | None:
+        """Somebody may have restored an older schema since ssod started. None if the database does not answer at once."""
+        with suppress(DatabaseUnavailable, TimeoutError):
+            async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
+                return find_schema_incompatibility(await self._executor(self._database.read_schema_version)) is None
+        return None
+
+    async def build_status(self, schema_fits: bool | None = None) -> schemas.Status:
         await self._audit.check_writable()
         unfit = await self._eligibility.takeover_problems() if self._node.settings.may_become_master else []
         standbys = await self._standby_fitness_answers()
@@ -92,8 +106,9 @@ class StatusReporter(ServiceBase):
             ),
             database=schemas.Database(
                 reachable=state.database_error is None and environment is not None,
-                kind=cast("schemas.DatabaseKind", self._database_kind),
+                kind=cast("schemas.DatabaseKind", self._database.dialect_name),
                 detail=state.database_error,
+                schema_fits=schema_fits,
             ),
             environment=environment and self.environment_answer(environment),
             servers=self.server_answers() if environment else None,

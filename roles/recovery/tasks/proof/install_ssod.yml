@@ -1,8 +1,4 @@
 ---
-- name: Read the type of the host
-  ansible.builtin.setup:
-    gather_subset: ["!all", "!min", platform, python]
-
 - name: Install ssod in the scratch place
   ansible.builtin.include_role:
     name: holdfast.sso.server

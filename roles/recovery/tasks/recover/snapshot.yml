@@ -1,10 +1,6 @@
 ---
 # Runs on all hosts of the new environment, before anything changes. The first server opens the snapshot, also in check mode. The recovery
 # then goes on with the snapshot's dump and backup, from the control node.
-- name: Read the type of the host
-  ansible.builtin.setup:
-    gather_subset: ["!all", "!min", platform, python]
-
 - name: Open the snapshot on the first server
   when: inventory_hostname == _sso_recovered_master
   check_mode: false

@@ -16,14 +16,15 @@ import pytest
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2"], "sso_database": ["db1"], "sso_servers": ["m1", "m2"]}
-FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "systemd", "user_id": "root", "fqdn": "m.example.com"}
+FACTS = {"fqdn": "m.example.com"}
+HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root"}, "parts": []}
 ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 
 
 def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
     """What the first task of site.yml about the inventory says of these hosts, in check mode."""
     hosts = {name: LOCAL for names in groups.values() for name in names}
-    variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_parts": []}
+    variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_host": HOST}
     inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
     (directory / "hosts.json").write_text(json.dumps(inventory))
     role = {"name": "holdfast.sso.server", "tasks_from": "check_inventory"}

@@ -28,11 +28,10 @@ def test_ssod_gets_the_python_that_its_wheels_are_for(tmp_path: pathlib.Path) ->
     with tarfile.open(tmp_path / "wheelhouse.tar", "w") as tar:
         tar.add(tmp_path / "pip-1.whl", "pip-1.whl")
         tar.add(__file__, "ssod-1.whl")
-    version = dict(zip(("major", "minor"), sys.version_info[:2], strict=True))
     variables = {
         "ansible_connection": "local",
         "ansible_python_interpreter": sys.executable,
-        "ansible_facts": {"python": {"version": version, "executable": sys.executable}},
+        "_sso_platform": {"python": "{}.{}".format(*sys.version_info), "python_executable": sys.executable},
         "_sso_home": f"{tmp_path}/ssod",
         "_sso_wheels": {"archive": f"{tmp_path}/wheelhouse.tar", "sha256": "ab"},
     }

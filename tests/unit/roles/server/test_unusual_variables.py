@@ -15,7 +15,7 @@ import pytest
 import yaml
 from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES_DIR, load_variable_specs, variables_with_default
 
-FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "systemd", "user_id": "root", "architecture": "x86_64"}
+HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root"}, "parts": []}
 
 
 @pytest.fixture(scope="module")
@@ -40,8 +40,8 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "tasks": [task, {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
-    variables = {"_sso_rights_check": "on", "ansible_facts": FACTS, "ansible_python_interpreter": sys.executable}
-    variables |= {"_sso_is_server": True, "_sso_found_parts": []}
+    variables = {"_sso_rights_check": "on", "ansible_python_interpreter": sys.executable}
+    variables |= {"_sso_is_server": True, "_sso_found_host": HOST}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout

@@ -20,37 +20,39 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import (
 )
 
 BUILD = "0.2.0+ab-py3.13"
-FACTS = {"python": {"version": {"major": 3, "minor": 13}}, "architecture": "x86_64"}
+PLATFORM = {"python": "3.13", "architecture": "x86_64"}
 WHEELHOUSES = [{"item": "3.13 x86_64", "stdout": json.dumps({"directory": BUILD, "sha256": "ab"})}]
 CONFIG = {"dest": "/ssod.toml", "mode": "0640", "owner": "root", "group": "ssod", "read_by": "ssod"}
 ENROLMENT = {"name": "m1", "address": "m1:7443", "may_become_master": True}
 UNIT = {"is_active": True, "is_enabled": True, "needs_daemon_reload": False, "stale": []}
 
 
-def state(signed: bool = True, **host: t.Any) -> dict[str, t.Any]:
+def state(signed: bool = True, schema_fits: bool | None = True, **host: t.Any) -> dict[str, t.Any]:
     """A server that needs nothing, unless the arguments say otherwise."""
     files = {"/ssod.toml": {"permissions": "0640 root ssod", "sha256": hashlib.sha256(b"text").hexdigest()}, "/key.cred": {}}
     found = {"builds": {BUILD: "ab"}, "current": BUILD, "rights_check": "on", "accounts": {"ssod": [], "root": ["sso-admins"]}, "files": files, "unit": UNIT}
     status = {"server": {"key_id": "k1"}, "rights": {"checked": True}, "environment": {"master": "m1"}, "servers": [ENROLMENT | {"signed": signed}]}
-    return status | {"host": found | host}
+    return status | {"database": {"schema_fits": schema_fits}, "host": found | {"platform": PLATFORM} | host}
 
 
 def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.Any], dict[str, t.Any]]:
-    installation = install_plan(Installation(found, FACTS, WHEELHOUSES, "ssod", "root", "sso-admins"))
+    installation = install_plan(Installation(found, WHEELHOUSES, "ssod", "root", "sso-admins"))
     return installation, server_plan(Configuration(found, installation, [CONFIG], [content], ENROLMENT, "systemd-creds", ["/key.cred"]))
 
 
 @pytest.mark.parametrize(
     ("found", "steps"),
     [
-        (state(), ["migrate"]),
-        (state(signed=False), ["migrate", "enrol"]),
-        (state(accounts={"ssod": [], "root": []}), ["identity", "migrate"]),
-        (state(unit=UNIT | {"is_enabled": False}), ["migrate", "start"]),
+        (state(), []),
+        (state(schema_fits=False), ["migrate"]),
+        (state(schema_fits=None), ["migrate"]),
+        (state(signed=False), ["enrol"]),
+        (state(accounts={"ssod": [], "root": []}), ["identity"]),
+        (state(unit=UNIT | {"is_enabled": False}), ["start"]),
         # Runs that were interrupted: during the installation, and between the configuration and the restart.
         (state(builds={BUILD: ""}), ["venv", "migrate", "restart/outdated", "enrol"]),
         (state(unit=UNIT | {"stale": ["start"]}), ["migrate", "restart/outdated", "enrol"]),
-        (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["migrate", "prune"]),
+        (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["prune"]),
     ],
 )
 def test_only_steps_with_work_are_planned(found: dict[str, t.Any], steps: list[str]) -> None:

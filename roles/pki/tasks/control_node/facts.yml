@@ -1,9 +1,9 @@
 ---
 # Read facts only if the inventory needs them, because that takes time. Later plays of the run can use them too.
-- name: Read the names and addresses of a host if the inventory refers to them
+- name: Read the facts of a host if the inventory refers to them
   ansible.builtin.setup:
-    gather_subset: ["!all", "!min", platform, network]
+    gather_subset: ["!all", "!min", distribution, network, platform, python, service_mgr, user]
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
   timeout: 60
-  register: __sso_addresses
+  register: __sso_facts
