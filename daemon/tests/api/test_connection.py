@@ -3,27 +3,38 @@
 from __future__ import annotations
 
 import asyncio
+import socket
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+import uvloop
 from apps import MemoryTransport, create_app
 from skipping_loop import run
+from waiting import LIMIT
 
 from ssod.api.handler import Request, Route
+from ssod.api.listeners import Listeners
 from ssod.api.protocol import HTTP_KEEP_ALIVE_SECONDS
 from ssod.api.response import Response
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES
 from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
 from ssod.core.access import Caller
 from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, REQUEST_STALL_TIMEOUT_SECONDS
+from ssod.errors import Forbidden
 
 SPEC = RouteSpec("Any", OPEN_TO_ANYBODY, str)
 SLOW_SECONDS = 3 * HTTP_KEEP_ALIVE_SECONDS
 LARGE_BYTES = 3 * RESPONSE_CHUNK_BYTES
+CALLERS = SimpleNamespace(resolve_cached=lambda _: Caller("user:alice", frozenset()))
 
 
 def get(path: str, headers: bytes = b"") -> bytes:
     return b"GET %b HTTP/1.1\r\nHost: x\r\n%b\r\n" % (path.encode(), headers)
+
+
+async def refuse_a_name_that_is_not_utf8(_request: Request) -> Response:
+    raise Forbidden("user:j\udcfcrgen may not")
 
 
 class Client(MemoryTransport):
@@ -35,9 +46,10 @@ class Client(MemoryTransport):
             Route("GET", "/now", lambda _: Response(b"now"), SPEC),
             Route("GET", "/large", lambda _: Response(bytes(LARGE_BYTES)), SPEC),
             Route("GET", "/slow", self._answer_slowly, SPEC),
+            Route("GET", "/latin1", refuse_a_name_that_is_not_utf8, SPEC),
             Route("GET", "/watch", self._answer_slowly, SPEC, cancel_on_disconnect=True),
         ]
-        super().__init__(create_app(routes, SimpleNamespace(resolve_cached=lambda _: Caller("user:alice", frozenset()))))
+        super().__init__(create_app(routes, CALLERS))
 
     async def _answer_slowly(self, _request: Request) -> Response:
         await asyncio.sleep(SLOW_SECONDS)
@@ -124,6 +136,56 @@ def test_large_answer_waits_until_the_client_reads() -> None:
         client.server.resume_writing()
         await asyncio.sleep(1)
         assert bytes(LARGE_BYTES) + b"HTTP/1.1 200 " in client.received
+
+    run(scenario)
+
+
+def test_server_that_stops_sends_a_large_answer_to_its_end(tmp_path: Path) -> None:
+    """The answer is larger than the buffers of the kernel. The client reads in small parts, so the server is always ahead."""
+    size, path = 14 * RESPONSE_CHUNK_BYTES, str(tmp_path / "socket")
+
+    async def scenario() -> bytes:
+        listeners = Listeners(create_app([Route("GET", "/large", lambda _: Response(bytes(size)), SPEC)], CALLERS))
+        await listeners._open_unix_socket(path)
+        loop = asyncio.get_running_loop()
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(path)
+            client.sendall(get("/large"))
+            client.setblocking(False)
+            received = bytearray(await loop.sock_recv(client, 1024))
+            stopped = asyncio.create_task(listeners.stop(LIMIT))
+            while part := await loop.sock_recv(client, 1024):
+                received += part
+            await stopped
+        return bytes(received)
+
+    assert len(uvloop.run(scenario()).partition(b"\r\n\r\n")[2]) == size
+
+
+def test_refusal_that_cannot_be_encoded_is_an_internal_error() -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/latin1"), 1)
+        assert client.received.startswith(b"HTTP/1.1 500 ")
+
+    run(scenario)
+
+
+def test_connection_of_http_1_0_is_closed_even_if_a_proxy_asks_to_keep_it() -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(b"GET /now HTTP/1.0\r\nProxy-Connection: keep-alive\r\n\r\n", 1)
+        assert (client.answers, client.is_closing()) == (1, True)
+
+    run(scenario)
+
+
+def test_length_of_a_body_may_have_thousands_of_leading_zeros() -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/now", b"Content-Type: application/json\r\nContent-Length: %b2\r\n" % (b"0" * 5000)), 1)
+        await client.send(b"{}", 1)
+        assert client.answers == 1
 
     run(scenario)
 

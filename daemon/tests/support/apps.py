@@ -47,6 +47,9 @@ class MemoryTransport(asyncio.Transport):
 
     abort = close
 
+    def set_write_buffer_limits(self, high: int | None = None, low: int | None = None) -> None:
+        """Nothing is buffered here. A test calls `server.pause_writing` itself."""
+
     def pause_reading(self) -> None:
         self.is_paused = True
 

@@ -148,9 +148,13 @@ class App:
             exchange.connection.send(outcome)
             return
         request, batches = exchange.request, begin_audit_tracking()
-        refusal = self._handle_error(
-            request.method.decode(), request.url.path, exchange.connection.peer, exchange.tracking_id, outcome
+        refuse = partial(
+            self._handle_error, request.method.decode(), request.url.path, exchange.connection.peer, exchange.tracking_id
         )
+        try:
+            refusal = refuse(outcome)
+        except Exception as defect:  # otherwise the client would wait for ever
+            refusal = refuse(defect)
         self._send_when_audited(exchange, refusal, batches, is_refusal=True)
 
     def _respond(self, exchange: Exchange) -> Response | PendingResponse:

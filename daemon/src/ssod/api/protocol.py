@@ -232,6 +232,8 @@ class HttpConnection(asyncio.Protocol):
             if not self._transport.is_closing():
                 self._transport.write(part)
 
+        # Pause while anything is buffered, because a server that stops drops the buffer.
+        self._transport.set_write_buffer_limits(high=1)
         await response_budget.send_in_chunks(body, write, self.abort)
         self._finish(request)
 

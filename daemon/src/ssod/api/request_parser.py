@@ -48,7 +48,10 @@ class HttpRequest(msgspec.Struct):
     @property
     def content_length(self) -> int | None:
         """None if the length is unknown, because the body is chunked."""
-        return None if b"transfer-encoding" in self.headers else int(self.headers.get(b"content-length", 0))
+        if b"transfer-encoding" in self.headers:
+            return None
+        # httptools limits the value, but not its leading zeros. Python refuses to convert thousands of digits.
+        return int(self.headers.get(b"content-length", b"").strip().lstrip(b"0") or 0)
 
     def is_larger_than(self, limit: int) -> bool:
         """Whether more than `limit` bytes of the body have arrived or are announced."""
@@ -131,7 +134,7 @@ class RequestParser:
             self._check_host()
         if self._raw_url != self._last_raw_url:
             self._last_url, self._last_raw_url = _parse_url(self._raw_url), self._raw_url
-        keep_alive = parser.should_keep_alive() and (b"connection" not in headers or parser.get_http_version() != "1.0")
+        keep_alive = parser.should_keep_alive() and parser.get_http_version() != "1.0"
         self._request = HttpRequest(self._list_method or parser.get_method(), self._last_url, headers, keep_alive, bytearray())
         self._requests.append(self._request)
         self._raw_url = self._list_method = b""

@@ -28,11 +28,11 @@ class ResponseMemoryBudget:
         self._readers: dict[AbortConnection, _ClientReadProgress] = {}
 
     async def send_in_chunks(self, answer: bytes, write: Callable[[bytes], Awaitable[None]], abort: AbortConnection) -> None:
-        """Send an answer in parts. `write` waits until the client has read enough for another part."""
+        """Send an answer in parts. `write` waits until the client has read enough for another part. The last part is empty."""
         self._free_bytes -= len(answer)
         self._evict_stalled_if_full()
         try:
-            for start in range(0, len(answer), RESPONSE_CHUNK_BYTES):
+            for start in range(0, len(answer) + RESPONSE_CHUNK_BYTES, RESPONSE_CHUNK_BYTES):
                 self._readers.pop(abort, None)
                 self._readers[abort] = _ClientReadProgress(len(answer), time.monotonic())
                 await write(answer[start : start + RESPONSE_CHUNK_BYTES])

@@ -87,6 +87,7 @@ class AutoTakeover(ServiceBase):
         if node.settings.may_become_master:
             await self._check_as_standby()
         if node.settings.promotion.is_automatic and not node.is_attached and node.state.database_error is None:
+            audit_barrier.forget_audit_batches()  # this check only reads, even if a takeover has failed to write its line
             with suppress(DatabaseUnavailable):  # the next read of the environment reports it
                 await self._check_whether_takeover_comes()
 
