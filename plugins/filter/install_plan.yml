@@ -13,9 +13,8 @@ DOCUMENTATION:
       type: dict
       required: true
     wheelhouses:
-      description: The registered results of the task that builds the wheelhouses.
-      type: list
-      elements: dict
+      description: The result of M(holdfast.sso.wheelhouse).
+      type: dict
       required: true
     user:
       description: The user of C(ssod).
@@ -46,7 +45,7 @@ DOCUMENTATION:
 EXAMPLES: |
   - name: Show what must be installed
     ansible.builtin.debug:
-      msg: "{{ state | holdfast.sso.install_plan(wheelhouses=built.results, user='ssod', operator='root', administrators='sso-admins') }}"
+      msg: "{{ state | holdfast.sso.install_plan(wheelhouses=built.wheelhouses, user='ssod', operator='root', administrators='sso-admins') }}"
 
 RETURN:
   _value:

@@ -20,5 +20,4 @@ class FilterModule:
             "server_errors": make_jinja_filter(settings.ServerSettings, settings.server_errors),
             "server_plan": make_jinja_filter(plan.Configuration, plan.server_plan),
             "server_steps": plan.server_steps,
-            "wheelhouse_platforms": plan.wheelhouse_platforms,
         }

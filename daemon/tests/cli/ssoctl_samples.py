@@ -100,7 +100,7 @@ def status_document(**server: object) -> dict[str, Any]:
             "uptime_seconds": 12,
             **server,
         },
-        "database": {"reachable": True, "kind": "postgresql", "detail": None},
+        "database": {"reachable": True, "kind": "postgresql", "detail": None, "schema_fits": True},
         "environment": {
             "id": ENVIRONMENT,
             "master": "m1",

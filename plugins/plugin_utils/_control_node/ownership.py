@@ -35,7 +35,7 @@ class HostFile:
 
 
 def parse_host_files(output: str) -> dict[str, HostFile]:
-    """Parse what _sso_print_files of the role pki has printed on a host, by path."""
+    """Parse what the action tls_files has printed on a host, by path."""
     headers = list(_HOST_FILE_HEADER_PATTERN.finditer(output))
     ends = [*(header.start() for header in headers[1:]), len(output)]
     return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends, strict=False)}
@@ -58,7 +58,7 @@ class HostTrust:
 
     @classmethod
     def from_output(cls, name: str, output: str, **flags: bool) -> HostTrust:
-        """Create a `HostTrust` from the output of _sso_print_files on that host."""
+        """Create a `HostTrust` from the output of tls_files on that host."""
         authorities = {path: load_certificates(file.content) for path, file in parse_host_files(output).items() if path.endswith("/ca.pem")}
         return cls(name, {path: each for path, each in authorities.items() if each}, **flags)
 

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import dataclasses
 import hashlib
-import json
 import re
 import typing as t
 
@@ -33,9 +32,9 @@ SHARED_STEPS = {"keys", "migrate", "refuse_migration", "restart/outdated", "find
 SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
 
 
-def wheelhouse_platforms(platforms: t.Iterable[t.Mapping[str, t.Any]]) -> list[str]:
-    """Each kind of host once, such as `3.13 x86_64`."""
-    return sorted({f"{each['python']} {each['architecture']}" for each in platforms})
+def platform_name(platform: t.Mapping[str, t.Any]) -> str:
+    """Hosts with the same name, such as `3.13 x86_64`, get the same wheelhouse."""
+    return f"{platform['python']} {platform['architecture']}"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,7 +42,7 @@ class Installation:
     """The arguments of the filter install_plan. plugins/filter/install_plan.yml describes them."""
 
     state: HostState
-    wheelhouses: t.Sequence[t.Mapping[str, t.Any]]
+    wheelhouses: t.Mapping[str, t.Mapping[str, t.Any]]
     user: str
     operator: str
     administrators: str
@@ -56,8 +55,7 @@ class Installation:
 def install_plan(wanted: Installation) -> dict[str, t.Any]:
     """What a host needs before it can be configured."""
     host = wanted.state["host"]
-    (platform,) = wheelhouse_platforms([host["platform"]])
-    wheels = next(json.loads(each["stdout"]) for each in wanted.wheelhouses if each["item"] == platform)
+    wheels = wanted.wheelhouses[platform_name(host["platform"])]
     is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
     # All servers refuse a removed server until it has a new key. Check mode makes no key.
     was_removed = (wanted.state.get("server") or {}).get("sentence", "").startswith("REMOVED")

@@ -1,17 +1,13 @@
 ---
 - name: Read the certificate, the CA and the public key that are on this host
-  ansible.builtin.command:
-    argv: [sh, -c, "{{ _sso_print_files }}"]
-  vars:
-    _sso_printed_files:
+  holdfast.sso.tls_files:
+    paths:
       - "{{ sso_certificate_directory }}/server.pem"
       - "{{ sso_certificate_directory }}/ca.pem"
       - "{{ sso_certificate_directory }}/server-keys"  # the role server needs to know whether it exists
       - "{{ _sso_renewal_files.timer }}"
       - "{{ _sso_certificate_key }}"
   register: __sso_found
-  check_mode: false
-  changed_when: false
 
 # The playbooks have checked the hosts already. Repeat it for people who use this role alone.
 - name: Make the CA if there is none, and refuse to replace the CA of another environment

@@ -8,14 +8,12 @@
   run_once: true
 
 - name: Check which CA this host trusts
-  ansible.builtin.command:
-    argv: [sh, -c, "{{ _sso_print_files }}"]
+  holdfast.sso.tls_files:
+    paths: "{{ _sso_trusted_ca_files }}"
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
   timeout: 60  # a busy control node is slow to ask many hosts
   register: __sso_found
-  check_mode: false
-  changed_when: false
   failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop
 
 - name: Read what else this run must know

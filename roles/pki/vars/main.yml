@@ -101,25 +101,13 @@ _sso_renewal_files:
 # The groups whose hosts have certificates of the environment's CA.
 _sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener]
 
-# Prints files of a host in the form that plugin_utils/_control_node/ownership.py reads. For a private key, it prints only the public key, or nothing if
-# the host has no openssl.
-_sso_print_files: |
-  for file in {{ _sso_printed_files | map('ansible.builtin.quote') | map('regex_replace', "^'~/", "~/'") | join(' ') }}; do
-    [ -e "$file" ] || continue
-    stat --format '== %a %U %G %n' "$file"
-    case $file in
-      *.key) ! grep -q -x -e '-----BEGIN PRIVATE KEY-----' "$file" || openssl pkey -in "$file" -pubout 2>/dev/null ;;
-      *) cat "$file" ;;
-    esac
-    echo
-  done
-# The files with the CAs that the host _sso_printed_host trusts. They depend on its groups.
-_sso_printed_host: "{{ inventory_hostname }}"
-_sso_printed_files: >-
-  {{ (['/etc/ssod/tls/ca.pem'] if _sso_printed_host in groups['sso_servers'] | default([]) else [])
-     + (['/etc/postgresql/tls/ca.pem'] if _sso_printed_host in groups['sso_database'] | default([]) else [])
-     + ([hostvars[_sso_printed_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls/ca.pem']
-        if _sso_printed_host in groups['sso_monitoring'] | default([]) else []) }}
+# The files with the CAs that the host _sso_trusting_host trusts. They depend on its groups.
+_sso_trusting_host: "{{ inventory_hostname }}"
+_sso_trusted_ca_files: >-
+  {{ (['/etc/ssod/tls/ca.pem'] if _sso_trusting_host in groups['sso_servers'] | default([]) else [])
+     + (['/etc/postgresql/tls/ca.pem'] if _sso_trusting_host in groups['sso_database'] | default([]) else [])
+     + ([hostvars[_sso_trusting_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls/ca.pem']
+        if _sso_trusting_host in groups['sso_monitoring'] | default([]) else []) }}
 # The file with the passphrase of backups. Empty if backups need none.
 _sso_passphrase_file: >-
   {{ '' if sso_backup_recipients | default([]) | holdfast.sso.as_list or sso_backup_shares | default({}) | holdfast.sso.as_dict

@@ -6,24 +6,13 @@
     _sso_known_state: "{{ __sso_info if _sso_is_checked and __sso_info.server.can_encrypt | default(false) and __sso_info.database.reachable else {} }}"
 
 - name: Build the wheelhouse on the control node
-  ansible.builtin.command:
-    argv: >-
-      {{ [sso_wheelhouse_python, role_path ~ '/files/wheelhouse', '--cache', sso_wheelhouse | holdfast.sso.full_path,
-          '--python', item.split()[0], '--architecture', item.split()[1]]
-         + (['--without-dependencies'] if sso_install_from == 'index' else []) }}
-  loop: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) | holdfast.sso.wheelhouse_platforms }}"
-  loop_control:
-    label: "Python {{ item }}"
-  vars:
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
+  holdfast.sso.wheelhouse:
+    platforms: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) }}"
+    cache: "{{ sso_wheelhouse }}"
+    python: "{{ sso_wheelhouse_python }}"
+    with_dependencies: "{{ sso_install_from != 'index' }}"
   run_once: true
-  delegate_to: localhost
-  register: __sso_wheelhouses
-  changed_when: (__sso_wheelhouses.stdout | from_json).changed
-  # Check mode needs this too, because it compares the hosts with the wheelhouse.
-  check_mode: false
+  register: __sso_built
 
 - name: Decide what must be installed
   ansible.builtin.set_fact:
@@ -37,7 +26,7 @@
   vars:
     _sso_decided: >-
       {{ __sso_state | holdfast.sso.install_plan(
-           wheelhouses=__sso_wheelhouses.results, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
+           wheelhouses=__sso_built.wheelhouses, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
            directories=_sso_directories, check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked) }}
 
 - name: Install ssod

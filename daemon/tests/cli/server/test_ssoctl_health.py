@@ -55,7 +55,7 @@ def servers_with_old_key() -> list[dict[str, Any]]:
         (healthy_status(mastership="active", name="s1", audit_problem="full", unfit=["full"]), 1, "SSO WARNING - full |"),
         (healthy_status(unfit=["its sealed copy is stale"]), 1, "not fit to become the master: its sealed copy is stale"),
         (
-            healthy_status() | {"database": {"reachable": False, "kind": "postgresql", "detail": "gone"}},
+            healthy_status() | {"database": {"reachable": False, "kind": "postgresql", "detail": "gone", "schema_fits": None}},
             1,
             "cannot be reached: gone",
         ),
@@ -145,7 +145,9 @@ def test_check_health_reports_unknown_if_interrupted(fake: FakeSsod, ssoctl: Sso
 def test_check_health_replaces_line_ends_and_bars_in_messages(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """Only performance data may follow a bar. PostgreSQL's messages have several lines, and names may contain any character."""
     detail = "connection failed: refused\n\tIs the server running | on that host?"
-    fake.answers["GET /v1/status"] = healthy_status() | {"database": {"reachable": False, "kind": "postgresql", "detail": detail}}
+    fake.answers["GET /v1/status"] = healthy_status() | {
+        "database": {"reachable": False, "kind": "postgresql", "detail": detail, "schema_fits": None}
+    }
     text, _, data = ssoctl("check-health").out.partition(" | ")
     assert "refused Is the server running / on that host?" in text
     assert re.fullmatch(r"([a-z_]+=-?[0-9]+(;[0-9:]*)* ?)+\n", data), data

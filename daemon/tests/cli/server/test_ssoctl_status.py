@@ -97,7 +97,7 @@ def test_status_prints_no_trailing_spaces(fake: FakeSsod, ssoctl: Ssoctl) -> Non
 def test_status_lists_no_servers_if_the_database_is_unreachable(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     document = status_document(state="detached")
     document |= {"environment": None, "servers": None}
-    document["database"] = {"reachable": False, "kind": "postgresql", "detail": "timed out"}
+    document["database"] = {"reachable": False, "kind": "postgresql", "detail": "timed out", "schema_fits": None}
     fake.answers["GET /v1/status"] = document
     out = ssoctl("status").out
     assert "postgresql, NOT reachable, timed out" in out

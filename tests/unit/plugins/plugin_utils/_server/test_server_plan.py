@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 import typing as t
 
 import pytest
@@ -21,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import (
 
 BUILD = "0.2.0+ab-py3.13"
 PLATFORM = {"python": "3.13", "architecture": "x86_64"}
-WHEELHOUSES = [{"item": "3.13 x86_64", "stdout": json.dumps({"directory": BUILD, "sha256": "ab"})}]
+WHEELHOUSES = {"3.13 x86_64": {"directory": BUILD, "sha256": "ab"}}
 CONFIG = {"dest": "/ssod.toml", "mode": "0640", "owner": "root", "group": "ssod", "read_by": "ssod"}
 ENROLMENT = {"name": "m1", "address": "m1:7443", "may_become_master": True}
 UNIT = {"is_active": True, "is_enabled": True, "needs_daemon_reload": False, "stale": []}

@@ -1,0 +1,51 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Builds a wheelhouse on the control node for each kind of host, with roles/server/files/wheelhouse."""
+
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import subprocess
+import typing as t
+
+from ansible.errors import AnsibleActionFail
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
+
+BUILDER = pathlib.Path(__file__).resolve().parents[2] / "roles/server/files/wheelhouse"
+
+
+class ActionModule(ControlNodeAction):
+    SPEC = {
+        "platforms": {"type": "list", "elements": "dict", "required": True},
+        "cache": {"type": "path", "required": True},
+        "python": {"type": "path", "required": True},
+        "with_dependencies": {"type": "bool", "default": True},
+    }
+    REQUIRED_PACKAGES = ()
+    PATH_OPTIONS = ("cache",)
+
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        platforms = {platform_name(each): each for each in options["platforms"]}
+        built = {name: self._build(options, platform) for name, platform in sorted(platforms.items())}
+        return {"changed": any(each["changed"] for each in built.values()), "wheelhouses": built}
+
+    def _build(self, options: dict[str, t.Any], platform: t.Mapping[str, str]) -> dict[str, t.Any]:
+        command = [options["python"], str(BUILDER), "--cache", options["cache"], "--python", platform["python"], "--architecture", platform["architecture"]]
+        command += [] if options["with_dependencies"] else ["--without-dependencies"]
+        # The keyword `environment` may name a proxy or an index for pip.
+        environment: dict[str, t.Any] = {}
+        self._compute_environment_string(environment)
+        variables = {**os.environ, **{name: str(value) for name, value in environment.items()}}
+        try:
+            done = subprocess.run(command, env=variables, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)  # noqa: S603
+        except OSError as error:
+            raise AnsibleActionFail(f"cannot run {options['python']}: {error.strerror}. Name a Python with pip in sso_wheelhouse_python") from None
+        if done.returncode != 0:
+            raise AnsibleActionFail(done.stderr.strip())
+        return dict(json.loads(done.stdout))

@@ -1,0 +1,34 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The action wheelhouse starts its builder as the play says, and says what to do if it cannot."""
+
+from __future__ import annotations
+
+import json
+import pathlib
+import subprocess
+import sys
+
+
+def build(directory: pathlib.Path, python: pathlib.Path) -> subprocess.CompletedProcess[str]:
+    platform = {"python": "3.13", "architecture": "x86_64"}
+    task = {"holdfast.sso.wheelhouse": {"platforms": [platform, platform], "cache": "cache", "python": str(python)}}
+    play = {"hosts": "localhost", "gather_facts": False, "environment": {"PIP_INDEX_URL": "https://index.example.com"}, "tasks": [task]}
+    (directory / "play.json").write_text(json.dumps([play]))
+    return subprocess.run([sys.executable, "-m", "ansible", "playbook", "play.json"], cwd=directory, capture_output=True, text=True, check=False)
+
+
+def test_each_platform_is_built_once_with_the_environment_of_the_play(tmp_path: pathlib.Path) -> None:
+    python = tmp_path / "python"
+    python.write_text(f"#!/bin/sh\necho $PIP_INDEX_URL $3 >>{tmp_path}/calls\necho '{json.dumps({'changed': True})}'\n")
+    python.chmod(0o755)
+    assert "changed=1" in build(tmp_path, python).stdout
+    assert (tmp_path / "calls").read_text() == f"https://index.example.com {tmp_path}/cache\n"
+
+
+def test_missing_python_is_refused_with_the_variable_to_correct(tmp_path: pathlib.Path) -> None:
+    done = build(tmp_path, tmp_path / "missing")
+    assert done.returncode == 2
+    assert "Name a Python with pip in sso_wheelhouse_python" in done.stdout
