@@ -7,7 +7,8 @@
 
 - name: Build the wheelhouse on the control node
   holdfast.sso.wheelhouse:
-    platforms: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) }}"
+    # In a recovery, only one host of the play installs a temporary ssod.
+    platforms: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) | select('defined') }}"
     cache: "{{ sso_wheelhouse }}"
     python: "{{ sso_wheelhouse_python }}"
     with_dependencies: "{{ sso_install_from != 'index' }}"
