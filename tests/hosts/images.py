@@ -40,6 +40,8 @@ LAYERS: dict[str, tuple[str, ...]] = {
     "client": ("python3-hvac",),
     # An ACME server for tests, and a client of it.
     "acme": ("pebble", "certbot"),
+    # A PostgreSQL that other people run. It needs the layer postgresql.
+    "patroni": ("patroni", "python3-etcd", "etcd-server", "pgbouncer"),
     # No packages, but this checkout's ssod: see preinstalled.py.
     preinstalled.LAYER: (),
 }
