@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import subprocess
+import sys
 import typing as t
 
 from ansible.errors import AnsibleActionFail
@@ -26,18 +27,26 @@ class ActionModule(ControlNodeAction):
         "cache": {"type": "path", "required": True},
         "python": {"type": "path", "required": True},
         "with_dependencies": {"type": "bool", "default": True},
+        "archive": {"type": "path"},
     }
     REQUIRED_PACKAGES = ()
-    PATH_OPTIONS = ("cache",)
+    PATH_OPTIONS = ("cache", "archive")
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         platforms = {platform_name(each): each for each in options["platforms"]}
-        built = {name: self._build(options, platform) for name, platform in sorted(platforms.items())}
+        if options["archive"]:
+            wanted = [f"--platform={name}" for name in sorted(platforms)]
+            built = self._run_builder(sys.executable, "--cache", options["cache"], "--from-archive", options["archive"], *wanted)
+        else:
+            built = {name: self._build(options, platform) for name, platform in sorted(platforms.items())}
         return {"changed": any(each["changed"] for each in built.values()), "wheelhouses": built}
 
     def _build(self, options: dict[str, t.Any], platform: t.Mapping[str, str]) -> dict[str, t.Any]:
-        command = [options["python"], str(BUILDER), "--cache", options["cache"], "--python", platform["python"], "--architecture", platform["architecture"]]
-        command += [] if options["with_dependencies"] else ["--without-dependencies"]
+        arguments = ["--cache", options["cache"], "--python", platform["python"], "--architecture", platform["architecture"]]
+        return self._run_builder(options["python"], *arguments, *([] if options["with_dependencies"] else ["--without-dependencies"]))
+
+    def _run_builder(self, python: str, *arguments: str) -> dict[str, t.Any]:
+        command = [python, str(BUILDER), *arguments]
         # The keyword `environment` may name a proxy or an index for pip.
         environment: dict[str, t.Any] = {}
         self._compute_environment_string(environment)
@@ -45,7 +54,7 @@ class ActionModule(ControlNodeAction):
         try:
             done = subprocess.run(command, env=variables, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)  # noqa: S603
         except OSError as error:
-            raise AnsibleActionFail(f"cannot run {options['python']}: {error.strerror}. Name a Python with pip in sso_wheelhouse_python") from None
+            raise AnsibleActionFail(f"cannot run {python}: {error.strerror}. Name a Python with pip in sso_wheelhouse_python") from None
         if done.returncode != 0:
             raise AnsibleActionFail(done.stderr.strip())
         return dict(json.loads(done.stdout))

@@ -35,6 +35,9 @@ options:
     description: If V(false), the hosts get the dependencies of C(ssod) from a package index.
     type: bool
     default: true
+  archive:
+    description: The C(sso_wheelhouse_archive). If it is not empty, the task takes all packages from it, and does not run pip.
+    type: path
 extends_documentation_fragment:
   - holdfast.sso._control_node.attributes
 attributes:

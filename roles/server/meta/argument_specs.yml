@@ -58,6 +58,12 @@ argument_specs:
         description: Directory on the control node for the packages that it has built.
         type: path
         default: ~/.cache/holdfast/wheelhouse
+      sso_wheelhouse_archive:
+        description:
+          - An archive with all Python packages, for a control node without a package index. The role then does not run pip there.
+          - docs/operations/control-node.md has the command that makes it.
+        type: path
+        default: ""
       sso_wheelhouse_python:
         description: A Python interpreter on the control node that has pip. By default the one that runs Ansible.
         type: path

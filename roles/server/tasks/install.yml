@@ -11,6 +11,7 @@
     platforms: "{{ ansible_play_hosts | map('extract', hostvars, ['__sso_state', 'host', 'platform']) | select('defined') }}"
     cache: "{{ sso_wheelhouse }}"
     python: "{{ sso_wheelhouse_python }}"
+    archive: "{{ sso_wheelhouse_archive | holdfast.sso.full_path }}"
     with_dependencies: "{{ sso_install_from != 'index' }}"
   run_once: true
   register: __sso_built
