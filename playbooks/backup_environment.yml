@@ -20,6 +20,8 @@
 
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_always_writes: true
 
 - name: Dump the SSO database
   hosts: "{{ 'sso_database' if groups['sso_database'] | default([]) else 'sso_servers' }}"

@@ -9,6 +9,13 @@
   vars:
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
+    - name: Refuse to continue while another run changes the environment
+      ansible.builtin.import_role:
+        name: holdfast.sso.pki
+        tasks_from: lock
+        public: false
+        rolespec_validate: false  # this playbook uses no other variable of the role
+
     - name: Continue without hosts that do not answer
       ansible.builtin.include_role:
         name: holdfast.sso.server

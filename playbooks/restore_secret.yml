@@ -12,6 +12,13 @@
     ansible_ssh_timeout: 3
     ansible_timeout: 3
   tasks:
+    - name: Refuse to continue while another run changes the environment
+      ansible.builtin.import_role:
+        name: holdfast.sso.pki
+        tasks_from: lock
+        public: false
+        rolespec_validate: false  # this playbook uses no other variable of the role
+
     - name: Restore the master secret
       ansible.builtin.include_role:
         name: holdfast.sso.master

@@ -4,6 +4,8 @@
 # continues, even if another server has become the master. Try it first with --check.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_always_writes: true
 
 - name: Rotate the master secret
   hosts: sso_servers

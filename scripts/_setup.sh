@@ -11,6 +11,8 @@ export PROJECT CACHE
 unset PYTHONDONTWRITEBYTECODE
 # Trust the machine's CAs: in some networks, the package index has a certificate of a private CA.
 export UV_SYSTEM_CERTS=1
+# The environments of the tests and of the demo need no lasting files, even if a CI system runs them (docs/operations/awx.md).
+export HOLDFAST_RUNNER=false
 
 say() { printf '\033[1m==> %s\033[0m\n' "$*" >&2; }
 die() { printf 'error: %s\n' "$*" >&2; exit 1; }

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds out which files of the environment this control node has. plugin_utils/_control_node/ownership.py decides whether they are enough."""
+"""Admits a run that changes an environment: this control node must have the environment's files, keep new ones, and get the lock.
+
+plugin_utils/_control_node/ownership.py and runner.py decide.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +16,9 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
@@ -29,7 +35,7 @@ CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
 
 
 class ActionModule(ControlNodeAction):
-    PATH_OPTIONS = ("control_dir", "pki_dir", "default_pki_dir", "passphrase_file")
+    PATH_OPTIONS = ("control_dir", "pki_dir", "default_pki_dir", "passphrase_file", "backup_dir")
     SPEC = {
         "environment": {"type": "str", "required": True},
         "control_dir": {"type": "path", "required": True},
@@ -53,18 +59,27 @@ class ActionModule(ControlNodeAction):
         "needs_keys": {"type": "bool", "default": True},
         "needs_passphrase": {"type": "bool", "default": False},
         "is_new": {"type": "bool", "default": False},
+        "uses_ca": {"type": "bool", "default": True},
+        "backup_dir": {"type": "path"},
+        "makes_backup": {"type": "bool", "default": False},
+        "always_writes": {"type": "bool", "default": False},
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         name_errors = certificate_name_errors(options["hosts"]) if options["make_ca"] else []
         if name_errors:
             return refusal(name_errors, NOTHING_CHANGED)
-        verdict = self._check_ownership(options, files)
+        verdict = self._check_ownership(options, files) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
         if verdict.refusals:
-            return refusal(verdict.refusals[1:], verdict.refusals[0])
+            return refusal([*verdict.refusals[1:], *_unmounted_hints(options["pki_dir"])], verdict.refusals[0])
+        if errors := lasting_errors(_files_to_write(options), files.has_password):
+            return refusal(errors, NOTHING_CHANGED)
+        locked = {} if self._task.check_mode else lock_environment(options["control_dir"], options["pki_dir"])
+        if locked.get("failed"):
+            return locked
         made = self._make_ca(options, files) if options["make_ca"] else {}
         result = made or {"known": list(verdict.known)}
-        return {**result, "changed": _leave_note(options, files, self._task.check_mode) or bool(made)}
+        return {**result, **locked, "changed": _leave_note(options, files, self._task.check_mode) or bool(made)}
 
     def _make_ca(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         wanted = options["make_ca"]
@@ -112,12 +127,36 @@ class ActionModule(ControlNodeAction):
         )
 
 
+def _files_to_write(options: dict[str, t.Any]) -> list[LastingFile]:
+    """The files that this run is expected to write, and that must not get lost. A run that finds all of them may read them from anywhere."""
+    pki, backups, passphrase, always = options["pki_dir"], options["backup_dir"], options["passphrase_file"], options["always_writes"]
+    wanted = []
+    if options["uses_ca"] and not os.path.exists(f"{pki}/{options['authorities'][0]}.pem"):
+        wanted.append(LastingFile("the key of the CA", pki, is_secret=not os.path.exists(f"{pki}/ca.key")))
+    elif options["uses_ca"] and always:
+        wanted.append(LastingFile("changes to the CA", pki))
+    if passphrase and options["makes_backup"] and not os.path.exists(passphrase):
+        wanted.append(LastingFile("the passphrase of the backups", passphrase, is_secret=True))
+    if backups and (always or (options["makes_backup"] and not glob.glob(f"{glob.escape(backups)}/*.age"))):
+        wanted.append(LastingFile("the backups", backups))
+    return wanted
+
+
+def _unmounted_hints(pki_dir: str) -> list[str]:
+    """In a job, the usual reason for missing files is that the volume is not mounted."""
+    runner = find_runner()
+    reason = runner.why_not_lasting(os.path.realpath(pki_dir)) if runner and not os.path.exists(pki_dir) else ""
+    return [f"in this job of {runner.name}, {pki_dir} {reason}: mount the volume with the files (docs/operations/awx.md)"] if runner and reason else []
+
+
 def _leave_note(options: dict[str, t.Any], files: ControlNodeFiles, check_mode: bool) -> bool:
     """If only sso_control_dir says where the CA is, leave a note in the default folder. Returns whether that is a change.
 
     The oldest playbooks do not know sso_control_dir. If they find no CA in the default folder, they make one and give it to every host. They
     stop if they find a file ca.pem without a key.
     """
+    if find_runner() or not options["uses_ca"]:
+        return False  # the home directory of a job does not last
     directory, default = options["pki_dir"], options["default_pki_dir"]
     has_moved = default and directory == f"{options['control_dir']}/pki" and os.path.realpath(default) != os.path.realpath(directory)
     if not has_moved or not os.path.isfile(f"{directory}/{options['authorities'][0]}.pem") or os.path.exists(f"{default}/ca.pem"):

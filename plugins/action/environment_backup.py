@@ -15,6 +15,8 @@ import pathlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import (
     SECRET_FILE,
     Pair,
@@ -53,7 +55,7 @@ class ActionModule(ControlNodeAction):
             raise ControlNodeFileError(f"{error.filename or options['directory']} cannot be used: {error.strerror}") from None
 
     def _begin(self, parent: pathlib.Path, engine: str, hosts: dict[str, t.Any]) -> dict[str, t.Any]:
-        if errors := dump_errors(engine, hosts):
+        if errors := dump_errors(engine, hosts) + lasting_errors([LastingFile("the dump", str(parent))]):
             return refusal(errors)
         now = datetime.datetime.now(datetime.UTC)
         directory = parent / f"{now:%Y%m%dT%H%M%SZ}{INCOMPLETE_SUFFIX}"

@@ -11,6 +11,8 @@ import os
 import typing as t
 
 from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_backup, find_shares_recipient
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import BackupSettings, MasterRun, master_errors, plan_master
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
@@ -69,6 +71,11 @@ class ActionModule(ActionBase):
             return refusal(errors)
         recorded = (state["secret"] or {}).get("backup")
         kept = find_backup(options["backup_dir"], recorded["key_id"], recorded["sha256"], backup.recipients) if recorded else None
+        plan = plan_master(run, state, backup, kept)
+        # Shares and the key for snapshots are made only together with a backup.
+        makes_backup = plan.needs_secret or plan.needs_backup or run.purpose == "rotate" or (run.purpose == "backup" and plan.needs_shares)
+        if makes_backup and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
+            return refusal(errors)
         # The facts have the host's Python, if Ansible has just found it.
         passed_on = {name: state[name] for name in ("ansible_facts", "warnings") if name in state}
-        return {"changed": False, **passed_on, **dataclasses.asdict(plan_master(run, state, backup, kept))}
+        return {"changed": False, **passed_on, **dataclasses.asdict(plan)}

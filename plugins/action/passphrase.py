@@ -14,6 +14,8 @@ import string
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 
 PASSPHRASE_LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits
@@ -31,6 +33,7 @@ class ActionModule(ControlNodeAction):
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         if os.path.exists(options["path"]):
             return {"encrypted": files.is_encrypted(options["path"])}
+        require_lasting(LastingFile("the passphrase of the backups", options["path"], is_secret=True), files.has_password)
         result = {"changed": True, "encrypted": files.has_password}
         if self._task.check_mode:
             files.require_encryptable(options["path"], like=options["encrypted_like"])

@@ -20,6 +20,8 @@ description:
     this control node lacks a file that the environment needs.
   - The role P(holdfast.sso.pki#role) uses this module. The module evaluates the files that the role's task file C(tasks/control_node.yml)
     has found on the hosts.
+  - In a job of AWX or of a CI system, the task also fails if the run would write a key, a passphrase or a backup that does not outlast the job.
+  - The task then takes the environment's lock, as M(holdfast.sso.environment_lock) does.
 options:
   environment:
     description: The environment's name.
@@ -100,6 +102,25 @@ options:
     description: Whether the environment is new. With V(false), the task fails if a host does not answer and may belong to an environment.
     type: bool
     default: false
+  uses_ca:
+    description: Whether the environment has a CA of its own. With V(false), the task does not compare CAs.
+    type: bool
+    default: true
+    version_added: 0.2.0
+  backup_dir:
+    description: The directory for backups on the control node.
+    type: path
+    version_added: 0.2.0
+  makes_backup:
+    description: Whether the run makes a passphrase and a backup if there are none.
+    type: bool
+    default: false
+    version_added: 0.2.0
+  always_writes:
+    description: Whether the run writes to O(pki_dir) or O(backup_dir) even if they are complete.
+    type: bool
+    default: false
+    version_added: 0.2.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
   - holdfast.sso._control_node.attributes

@@ -59,10 +59,10 @@ def cut_power_during_upload(env: Environment, master: str, size: int) -> int:
 
 
 def traces(env: Environment) -> list[str]:
-    """What a recovery has left on the new hosts, or on the control node."""
+    """What a recovery has left on the new hosts, or on the control node. Every run may leave the file of its lock."""
     paths = "/etc/ssod /opt/ssod/current /var/lib/holdfast-recovery /var/cache/holdfast-proof /run/holdfast-proof /usr/bin/rclone"
     on_hosts = [path for host in NEW_SITE for path in env.ssh(host, f"ls -d {paths}", check=False).split()]
-    return on_hosts + [str(path) for path in (env.state / "control").rglob("*")]
+    return on_hosts + [str(path) for path in (env.state / "control").rglob("*") if path != env.state / "control/.lock"]
 
 
 @pytest.fixture(scope="module")

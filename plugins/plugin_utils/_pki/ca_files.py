@@ -14,6 +14,8 @@ import pathlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
@@ -28,6 +30,7 @@ def make_ca(files: ControlNodeFiles, stem: str, environment: str, days: int, *, 
         return {}
     is_replaced, like = os.path.exists(certificate), f"{directory}/ca.key"
     needs_key = is_replaced or not os.path.exists(key)
+    require_lasting(LastingFile("the key of the CA", directory, is_secret=needs_key), files.has_password)
     if needs_key:
         files.require_encryptable(key, like)  # before the old certificate is moved away
     result = {"changed": True, "certificate": certificate, "key": key}

@@ -113,13 +113,17 @@ argument_specs:
     options: *options
   control_node:
     short_description: Refuse a control node without the files of the environment
-    description: Changes no host. C(site.yml) and other playbooks run it first, on all hosts of the environment.
+    description: Changes no host. C(site.yml) and other playbooks run it first, on all hosts of the environment. It also takes the environment's lock.
     options:
       <<: *options
       sso_makes_backup:
         description: Whether the run may make a backup of the master secret. If so, it needs the passphrase.
         type: bool
         default: true
+  lock:
+    short_description: Refuse to continue while another run changes the environment
+    description: Changes no host. It takes a lock that ends with this run of Ansible. The entry point C(control_node) does that too.
+    options: *options
   program:
     short_description: Issue a certificate for a program on another host
     description:

@@ -1,6 +1,6 @@
 ---
 # Run this on all hosts of the environment before anything is changed. It checks whether this control node has the files of the hosts'
-# environment.
+# environment, and can keep new ones. Then it locks out other runs.
 - name: Refuse variables that YAML has changed, and names of hosts that cannot be in a certificate
   holdfast.sso.role_variables:
     hosts: "{{ ansible_play_hosts_all }}"
@@ -47,6 +47,9 @@
     needs_passphrase: >-
       {{ 'passphrase' in (ansible_play_hosts_all | map('extract', hostvars, ['__sso_backed_up', 'secret', 'backup', 'protection']) | select('defined')) }}
     is_new: "{{ sso_environment_is_new }}"
+    uses_ca: "{{ sso_certificate_source == 'environment_ca' }}"
+    backup_dir: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
+    makes_backup: "{{ sso_makes_backup | default(true) | bool }}"
+    always_writes: "{{ _sso_always_writes | default(false) }}"
   run_once: true
   register: __sso_control_node
-  when: sso_certificate_source == 'environment_ca'

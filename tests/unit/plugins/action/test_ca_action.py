@@ -27,6 +27,8 @@ NOW = datetime.datetime.now(datetime.UTC)
 class DirectoryFiles:
     """The files of the control node, in a directory."""
 
+    has_password = False
+
     def read(self, path: str) -> bytes:
         return pathlib.Path(path).read_bytes()
 
