@@ -1,0 +1,99 @@
+"""Runs playbooks as AWX does: with ansible-runner, each in a new sandbox with an empty home, a read-only project and no package index."""
+
+from __future__ import annotations
+
+import json
+import logging
+import secrets
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import yaml
+
+from .environment import Environment, Run, RunningPlaybook
+from .hosts import PROJECT, HostError
+from .releases import PARTS
+
+log = logging.getLogger(__name__)
+PLAYBOOKS = ("site", "status", "promote_master", "rotate_secret", "add_server", "backup_secret", "backup_environment", "drill")
+
+
+class Jobs:
+    """A project with a copy of the collection, a volume that all jobs share, and a private directory for each job."""
+
+    def __init__(self, environment: Environment, directory: Path) -> None:
+        self._environment = environment
+        self.project, self.volume, self.private = directory / "project", directory / "volume", directory / "jobs"
+        self.collection = self.project / "collections/ansible_collections/holdfast/sso"
+        self.control_dir, self.archive = self.volume / "production", self.project / "ssod-wheels.tar"
+        self.vault_password = secrets.token_hex(16)
+        self.inventories = [self.project / "groups.yml", environment.state / "inventory.yml", self.project / "variables.yml"]
+        for each in (self.collection, self.volume, self.private):
+            each.mkdir(parents=True)
+        files = subprocess.check_output(["git", "ls-files", "--cached", "--others", "--exclude-standard", *PARTS], cwd=PROJECT)
+        subprocess.run(["xargs", "--delimiter=\\n", "cp", "--parents", "--target-directory", self.collection], cwd=PROJECT, input=files, check=True)
+        shutil.copy(PROJECT / "inventories/standby/groups.yml", self.project)
+        shutil.copy(PROJECT / "ansible.cfg", self.project)
+        variables = {"sso_environment": "production", "sso_promotion": "manual", "sso_snapshot_interval": 1, "sso_wheelhouse_archive": self.archive.name}
+        self.write("variables.yml", {"all": {"vars": variables}})
+        for name in PLAYBOOKS:
+            self.write(f"{name}.yml", [{"import_playbook": f"holdfast.sso.{name}"}])
+
+    def write(self, name: str, document: object) -> None:
+        """Add a file to the project."""
+        (self.project / name).write_text(yaml.safe_dump(document), encoding="utf-8")
+
+    def _prepare(self, private: Path, arguments: list[str], has_volume: bool) -> None:
+        host = self._environment.variables[self._environment.servers[0]]
+        key = Path(host["ansible_ssh_private_key_file"])
+        read_only = [sys.prefix, sys.base_prefix, self.project, self._environment.state / "inventory.yml", key, key.with_name("known_hosts")]
+        files = {
+            "settings": {
+                "process_isolation": True,
+                "process_isolation_executable": "bwrap",
+                "process_isolation_ro_paths": [str(each) for each in read_only],
+                "process_isolation_show_paths": [str(self.volume)] if has_volume else [],
+            },
+            "envvars": {"HOME": str(private / "home"), "JOB_ID": private.name, "PIP_NO_INDEX": "1", "ANSIBLE_NOCOLOR": "1"},
+            "passwords": {r"Vault password:\s*?$": self.vault_password},  # AWX answers the prompt in this way
+        }
+        (private / "home").mkdir(parents=True)
+        (private / "env").mkdir()
+        for name, document in files.items():
+            (private / "env" / name).write_text(json.dumps(document), encoding="utf-8")
+        (private / "env/cmdline").write_text(" ".join([*(f"--inventory={each}" for each in self.inventories), *arguments]), encoding="utf-8")
+
+    @contextmanager
+    def start(
+        self, playbook: str, *arguments: str, control_dir: str | None = None, has_volume: bool = True, has_vault: bool = True
+    ) -> Iterator[RunningPlaybook]:
+        """Start a job. At the end of the context it is killed, together with its sandbox. With an empty `control_dir`, the default applies."""
+        private = self.private / str(len(list(self.private.iterdir())) + 1)
+        options = [] if control_dir == "" else ["-e", f"sso_control_dir={control_dir or self.control_dir}"]
+        self._prepare(private, [*options, *(["--ask-vault-pass"] if has_vault else []), *arguments], has_volume)
+        log.info("job %s: %s %s", private.name, playbook, " ".join(arguments))
+        command = ["ansible-runner", "run", private, "--project-dir", self.project, "--playbook", f"{playbook}.yml"]
+        variables = {"PATH": f"{Path(sys.executable).parent}:/usr/bin", "LC_ALL": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
+        with (private / "output").open("w", encoding="utf-8") as out:
+            process = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT, text=True)
+        try:
+            yield RunningPlaybook(process, private / "output")
+        finally:
+            process.kill()
+            process.wait()
+
+    def run(self, playbook: str, *arguments: str, succeeds: bool = True, **options: str | bool) -> Run:
+        """Run a job to its end, which must be the expected one."""
+        started, began = time.time(), time.monotonic()
+        with self.start(playbook, *arguments, **options) as job:
+            job.process.wait()
+        run = Run(job.process.returncode, job.output, started, time.monotonic() - began)
+        log.info("  took %.1f s, exit code %d, changed=%d", run.seconds, run.code, run.changed)
+        if (run.code == 0) != succeeds:
+            raise HostError(f"{playbook} ended with exit code {run.code}:\n{run.output[-6000:]}")
+        return run
