@@ -32,12 +32,11 @@
 
     - name: Start the hosts, and wait until they answer
       ansible.builtin.command:
-        argv:
-          - "{{ _project_directory }}/scripts/testhosts"
-          - up
-          - "mol-{{ _scenario.scenario.name }}"
-          - --spec
-          - "{{ _run_directory }}/hosts.json"
+        argv: >-
+          {{ [_project_directory ~ '/scripts/testhosts', 'up', 'mol-' ~ _scenario.scenario.name, '--spec', _run_directory ~ '/hosts.json']
+             + (['--inventory', _existing] if _existing else []) }}
+      vars:
+        _existing: "{{ lookup('ansible.builtin.env', 'HOLDFAST_INVENTORY') }}"
       register: __hosts
       changed_when: "'created=0 started=0' not in __hosts.stdout"
 

@@ -9,8 +9,8 @@ import signal
 import sys
 from pathlib import Path
 
-from . import access, bmc, images, redfish, spec
-from .environments import Environment, environments, open_environment
+from . import access, bmc, existing, images, redfish, spec
+from .environments import Environment, UpResult, environments, open_environment
 from .errors import HostsError
 from .system import interrupted, log_progress, require_setup
 
@@ -51,6 +51,7 @@ def _parser() -> argparse.ArgumentParser:
     up = commands.add_parser("up", help="make and start the hosts that are not there; print the inventory's path")
     up.add_argument("environment", metavar="ENV", type=str)
     up.add_argument("--spec", required=True, type=Path, metavar="FILE.json")
+    up.add_argument("--inventory", type=Path, metavar="FILE", help="use the existing hosts of this Ansible inventory, and start none")
     up.set_defaults(act=_up)
 
     down = commands.add_parser("down", help="remove an environment with all that belongs to it")
@@ -96,7 +97,10 @@ def _image(options: argparse.Namespace) -> int:
 def _up(options: argparse.Namespace) -> int:
     specification = spec.read_spec(options.spec)
     with open_environment(spec.check_environment_name(options.environment)) as environment:
-        outcome = environment.up(specification)
+        if options.inventory:
+            outcome = UpResult(existing.use_existing_hosts(environment.directory, specification, options.inventory), created=0, started=0)
+        else:
+            outcome = environment.up(specification)
         print(f"created={outcome.created} started={outcome.started} hosts={len(specification.hosts)}")
         print(f"inventory: {outcome.inventory}")
     return 0

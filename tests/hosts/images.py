@@ -6,7 +6,7 @@ import hashlib
 import os
 from pathlib import Path
 
-from . import preinstalled
+from . import preinstalled, standins
 from .machines import kill_machine
 from .system import lock, mount_overlay, remove_tree, run, step
 
@@ -42,6 +42,10 @@ LAYERS: dict[str, tuple[str, ...]] = {
     "acme": ("pebble", "certbot"),
     # A PostgreSQL that other people run. It needs the layer postgresql.
     "patroni": ("patroni", "python3-etcd", "etcd-server", "pgbouncer"),
+    # Stand-ins for other distributions: see standins/. el9 needs the release bookworm, and el10 needs el9.
+    "ubuntu": (),
+    "el9": ("dnf", "rpm", "createrepo-c", "firewalld", "netbase", "nftables", "policycoreutils"),
+    "el10": (),
     # No packages, but this checkout's ssod: see preinstalled.py.
     preinstalled.LAYER: (),
 }
@@ -82,7 +86,7 @@ def image_paths(release: str, layers: tuple[str, ...]) -> list[Path]:
         if layer == preinstalled.LAYER:
             key = _digest(*preinstalled.recipe(release))  # the same for all images of a release
         else:
-            key = _digest(key, INSTALL, *_packages(release, layer))
+            key = _digest(key, INSTALL, *_packages(release, layer), *standins.recipe(layer))
         paths.insert(0, cache_directory() / f"{release}+{layer}-{key}")
     return paths
 
@@ -125,7 +129,9 @@ def _build(temporary: Path, release: str, layer: str, below: list[Path]) -> Path
         made.mkdir(mode=0o755)
         (upper / "opt").rename(made / "opt")
         return made
-    return _build_layer(temporary, below, [], ["/bin/sh", "-c", INSTALL, "sh", *_packages(release, layer)])
+    standins.add_programs(layer, temporary / "upper")
+    packages = _packages(release, layer)
+    return _build_layer(temporary, below, [], ["/bin/bash", "-c", (INSTALL if packages else "") + standins.script(layer), "bash", *packages])
 
 
 def _packages(release: str, layer: str) -> list[str]:

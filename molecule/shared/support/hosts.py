@@ -9,6 +9,7 @@ import shlex
 import socket
 import subprocess
 import tarfile
+import unittest
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
@@ -23,6 +24,8 @@ TESTHOSTS = PROJECT / "scripts" / "testhosts"
 ON_HOST = PROJECT / "molecule" / "shared" / "on_host"
 TOOLS = "/usr/local/lib"  # where the hosts have the programs of ON_HOST
 SSOD_SOCKET = "/run/ssod/ssod.sock"
+# A host may have no tar.
+UNPACK = "import sys, tarfile; tarfile.open(fileobj=sys.stdin.buffer, mode='r|').extractall(sys.argv[1])"
 SSH_FAILED = 255  # ssh's own exit code if it has no connection
 
 
@@ -54,6 +57,7 @@ class Hosts:
         self.name = name
         self.state = state
         self.variables = variables
+        self.are_containers = not (state / "existing-hosts").exists()
 
     def address(self, host: str) -> str:
         return str(self.variables[host]["ansible_host"])
@@ -112,7 +116,7 @@ class Hosts:
             for path in ON_HOST.glob("*.*"):
                 tar.add(path, path.name)
         for host in self.variables:
-            self.ssh(host, f"mkdir -p {TOOLS} && tar -C {TOOLS} -xo && chmod a+r {TOOLS}/*.*", stdin=archive.getvalue())
+            self.ssh(host, f"python3 -I -S -c {shlex.quote(UNPACK)} {TOOLS} && chown root: {TOOLS}/*.* && chmod a+r {TOOLS}/*.*", stdin=archive.getvalue())
 
     def save_journals(self, directory: Path) -> None:
         directory.mkdir(parents=True, exist_ok=True)
@@ -123,6 +127,8 @@ class Hosts:
 
     def power(self, verb: str, host: str, *options: str) -> None:
         """Run one of testhosts' commands off, on, stop, cut and join."""
+        if not self.are_containers:
+            raise unittest.SkipTest("the hosts of HOLDFAST_INVENTORY have no power switch")
         subprocess.run([TESTHOSTS, verb, self.name, host, *options], check=True, stdout=subprocess.DEVNULL)
         self._control_socket(host).unlink(missing_ok=True)
         self._forwarded_socket(host).unlink(missing_ok=True)
