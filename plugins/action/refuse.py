@@ -12,7 +12,11 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 # `reasons` is not a list here, because Ansible would split one reason at its commas.
-SPEC = {"reasons": {"type": "raw", "required": True}, "heading": {"type": "str", "default": "refused"}}
+SPEC = {
+    "reasons": {"type": "raw", "required": True},
+    "heading": {"type": "str", "default": "refused"},
+    "warnings": {"type": "list", "elements": "str", "default": []},
+}
 
 
 class ActionModule(ActionBase):
@@ -23,4 +27,6 @@ class ActionModule(ActionBase):
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         given = [options["reasons"]] if isinstance(options["reasons"], str) else options["reasons"]
         reasons = [str(each).strip() for each in given if each]
+        for warning in options["warnings"]:
+            self._display.warning(warning)
         return refusal(reasons, options["heading"]) if reasons else {"changed": False}

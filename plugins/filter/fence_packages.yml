@@ -17,7 +17,12 @@ DOCUMENTATION:
     release:
       description: Major version of Debian, at least 12.
       type: int
-      required: true
+      default: 13
+    bundles:
+      description: Packages that together have all fence agents, as in Ubuntu. They replace the packages of single agents.
+      type: list
+      elements: str
+      default: []
 
 EXAMPLES: |
   packages: "{{ ['fence_ipmilan'] | holdfast.sso.fence_packages(13) }}"

@@ -41,6 +41,12 @@ DOCUMENTATION:
     starts_unchecked:
       description: Whether a new server starts without the check of rights.
       type: bool
+    manages_firewall:
+      description: Whether C(sso_firewalld_zone) is set.
+      type: bool
+    manages_selinux:
+      description: The C(sso_manage_selinux).
+      type: bool
 
 EXAMPLES: |
   - name: Show what must be installed

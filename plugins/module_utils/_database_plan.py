@@ -11,25 +11,9 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import PostgresCluster
+
 BLOCK_BEGIN, BLOCK_END = "# BEGIN holdfast.sso", "# END holdfast.sso"
-
-
-class PostgresCluster(t.NamedTuple):
-    """A line of pg_lsclusters."""
-
-    version: str
-    name: str
-    data_directory: str
-    port: str
-
-    @property
-    def label(self) -> str:
-        return f"{self.version}/{self.name}"
-
-
-def parse_clusters(listing: str) -> list[PostgresCluster]:
-    """The clusters in the output of `pg_lsclusters --no-header`."""
-    return [PostgresCluster(row[0], row[1], row[5], row[2]) for row in map(str.split, listing.splitlines())]
 
 
 def choose_cluster(clusters: t.Sequence[PostgresCluster], label: str) -> PostgresCluster | None:
@@ -41,7 +25,7 @@ def choose_cluster(clusters: t.Sequence[PostgresCluster], label: str) -> Postgre
 def cluster_choice_error(clusters: t.Sequence[PostgresCluster]) -> str:
     """What to do if `choose_cluster` has found none."""
     if not clusters:
-        return "this host has no PostgreSQL cluster: install PostgreSQL with site.yml, or make a cluster with pg_createcluster"
+        return "this host has no PostgreSQL cluster: install PostgreSQL with site.yml, or make a cluster (Debian: pg_createcluster)"
     return f"this host has these PostgreSQL clusters: {', '.join(each.label for each in clusters)}. Set sso_database_cluster to the one for the SSO database"
 
 

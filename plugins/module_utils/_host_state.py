@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import glob
 import grp
 import hashlib
 import os
@@ -18,6 +19,7 @@ import sys
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import Shell
 
 CONFIG = "/etc/ssod/ssod.toml"
 SEALED_KEYRING = "/var/lib/ssod/keyring.sealed"
@@ -26,29 +28,37 @@ SQLITE_DATABASE = "/var/lib/ssod/sso.db"
 RESOURCE_AGENT = "/usr/lib/ocf/resource.d/holdfast/sso-master"
 PKCS11_SETTINGS = "/etc/ssod/token.toml"
 SEALING_DROPIN = "/etc/systemd/system/ssod.service.d/sealing.conf"
+# systemd has a link here for each unit that runs.
+RUNNING_UNIT = "/run/systemd/units/invocation:{}.service"
 
-# Runs a command of the shell, and returns what it prints.
-Shell = t.Callable[[str], str]
 
-
-def read_platform() -> Fields:
-    """What the role server needs of Ansible's facts. The module setup takes longer to read them than this module takes for everything."""
+def read_platform(shell: Shell) -> Fields:
+    """What the roles need of Ansible's facts. The module setup takes longer to read them than this module takes for everything."""
+    systemd = re.search(r"[0-9]+", shell("systemctl --version"))
     return {
+        "os_release": (_read("/etc/os-release") or _read("/usr/lib/os-release")).decode(errors="replace"),
+        "pythons": [path[len("/usr/bin/python") :] for path in glob.glob("/usr/bin/python3.*[0-9]")],
         "python": "{}.{}".format(*sys.version_info),
         "python_executable": sys.executable,
         "architecture": os.uname().machine,
         "has_systemd": os.path.isdir("/run/systemd/system"),
+        "systemd": int(systemd[0]) if systemd else 0,
         "user": _name_of(pwd.getpwuid, os.geteuid()),
+        "has_firewalld": os.path.lexists(RUNNING_UNIT.format("firewalld")),
+        "has_selinux": os.path.exists("/etc/selinux/config") and os.path.exists("/usr/sbin/semodule"),
+        "enforces_selinux": _read("/sys/fs/selinux/enforce") == b"1",
+        "is_fips": _read("/proc/sys/crypto/fips_enabled").strip() == b"1",
+        "fapolicyd_blocks": os.path.lexists(RUNNING_UNIT.format("fapolicyd")) and not shell("grep -rlF /opt/ssod /etc/fapolicyd"),
     }
 
 
-def read_parts(shell: Shell) -> list[str]:
+def read_parts(has_postgresql: bool) -> list[str]:
     """The parts of an environment on this host, as the filter environment_errors names them."""
     has_part = {
         "agent": os.path.exists(RESOURCE_AGENT),
         "keyring": os.path.exists(SEALED_KEYRING),
         "sqlite": os.path.isfile(SQLITE_DATABASE) and os.path.getsize(SQLITE_DATABASE) > 0 and bool(find_lines(CONFIG, r'url *= *"sqlite:')),
-        "postgresql": bool(shell("pg_lsclusters --no-header")),
+        "postgresql": has_postgresql,
     }
     return [part for part, is_there in has_part.items() if is_there]
 

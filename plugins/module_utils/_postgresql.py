@@ -24,7 +24,7 @@ ROLE_VARIABLE_BY_PG_SETTING = {
     "max_connections": "sso_database_max_connections",
 }
 POSTGRES_REFUSAL = "this PostgreSQL cannot hold the SSO database as it is"
-SEPARATE_PG_CLUSTER_HINT = "make a PostgreSQL cluster of its own for the SSO database (pg_createcluster), and name it in sso_database_cluster"
+SEPARATE_PG_CLUSTER_HINT = "make a PostgreSQL cluster of its own for the SSO database (Debian: pg_createcluster), and name it in sso_database_cluster"
 
 
 @dataclasses.dataclass(frozen=True)

@@ -78,7 +78,7 @@ class PostgreSQL:
                 return True
             time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
         if must_answer:
-            self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {POSTGRES_WAIT_SECONDS:g} s: see its log (pg_lsclusters names it)")
+            self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {POSTGRES_WAIT_SECONDS:g} s: see its log")
         return False  # for example a standby that waits for its primary; its own role handles that
 
     def query(self, sql: str, database: str = "postgres") -> str:
@@ -91,7 +91,7 @@ class PostgreSQL:
         if code != 0:
             self._module.fail_json(
                 msg=f"PostgreSQL refuses its own administrator: {err.strip()}. Allow peer authentication for the Unix user postgres"
-                " (pg_hba.conf: local all postgres peer), as Debian does"
+                " (pg_hba.conf: local all postgres peer)"
             )
         return out
 
@@ -150,6 +150,6 @@ def reload_postgres_settings(module: AnsibleModule, postgresql: PostgreSQL, befo
     deadline = time.monotonic() + POSTGRES_WAIT_SECONDS
     while (state := read_postgres_state(postgresql, desired)[0]).loaded_at == before.loaded_at:
         if time.monotonic() >= deadline:
-            module.fail_json(msg=f"PostgreSQL did not read its files within {POSTGRES_WAIT_SECONDS:g} s: see its log (pg_lsclusters names it)")
+            module.fail_json(msg=f"PostgreSQL did not read its files within {POSTGRES_WAIT_SECONDS:g} s: see its log")
         time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
     return state

@@ -26,10 +26,17 @@ options:
     type: str
     default: ""
   packages:
-    description: Packages that the caller installs if they are missing, together with C(sudo). If C(postgresql) is missing, the cluster may be too.
+    description:
+      - Packages that the caller installs if they are missing, together with C(sudo).
+      - The first one has PostgreSQL's server. If it is missing, the cluster may be too. With dnf, it is needed only if there is no cluster.
     type: list
     elements: str
     default: []
+  package_manager:
+    description: The host's package manager.
+    type: str
+    choices: [apt, dnf]
+    default: apt
   expected:
     description: What the role C(database) makes. Without this option, the module only finds the cluster.
     type: dict
@@ -88,9 +95,16 @@ missing_packages:
   type: list
   elements: str
 cluster:
-  description: The C(version), C(name), C(data_directory) and C(port) of the cluster. V(none) if it does not exist yet.
+  description:
+    - The C(version), C(name), C(data_directory), C(port), C(configuration) directory, C(binaries), C(unit) and C(log) of the cluster.
+    - V(none) if it does not exist yet.
   returned: success
   type: dict
+unprepared:
+  description: What the package has not made, out of V(data), V(conf.d), and V(enabled) for the start at boot.
+  returned: with O(expected), if the cluster exists
+  type: list
+  elements: str
 running:
   description: Whether PostgreSQL runs and accepts connections.
   returned: with O(expected), if the cluster exists
@@ -131,18 +145,18 @@ refusals:
 import json
 import os
 import pathlib
+import re
+import shlex
 import stat
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import (
-    PostgresCluster,
     choose_cluster,
     cluster_choice_error,
     has_block,
     is_database_complete,
     missing_packages,
-    parse_clusters,
 )
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     POSTGRES_REFUSAL,
@@ -152,11 +166,13 @@ from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     postgres_settings_warnings,
     settings_needing_restart,
 )
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import PostgresCluster, Shell, find_clusters
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_server import PostgreSQL, read_postgres_state
 
 SPEC: dict[str, t.Any] = {
     "cluster": {"type": "str", "default": ""},
     "packages": {"type": "list", "elements": "str", "default": []},
+    "package_manager": {"type": "str", "choices": ["apt", "dnf"], "default": "apt"},
     "expected": {
         "type": "dict",
         "options": {
@@ -170,7 +186,6 @@ SPEC: dict[str, t.Any] = {
         },
     },
 }
-NOT_DEBIAN = 'this role supports only Debian\'s PostgreSQL. Run the database yourself, and set sso_database_engine to "external" and sso_database_url'
 SSO_DATABASE_QUERY = """SELECT json_build_object(
   'role', (SELECT json_build_object('may_log_in', rolcanlogin, 'settings', rolconfig,
              'has_other_rights', rolsuper OR rolcreatedb OR rolcreaterole OR rolreplication OR rolbypassrls)
@@ -193,19 +208,30 @@ def _has_permissions(path: str, owner: str, group: str, mode: int) -> bool:
         return False
 
 
-def find_missing_packages(module: AnsibleModule, packages: list[str]) -> list[str]:
-    """This does not ask apt, which first reads all package lists."""
+def find_missing_packages(module: AnsibleModule, shell: Shell, has_cluster: bool) -> list[str]:
+    """This does not ask apt or dnf, which first read all package lists."""
+    packages = module.params["packages"]
     if not packages:
         return []
-    statuses = module.run_command(["dpkg-query", "--show", "--showformat=${Package} ${db:Status-Status}\n", *packages], expand_user_and_vars=False)[1]
     # Ansible needs sudo to become postgres, even as root. Look for the program, because several packages contain it.
     sudo = [] if module.get_bin_path("sudo") else ["sudo"]
+    if module.params["package_manager"] == "dnf":
+        others = [name for name in packages[1:] if module.run_command(["rpm", "--query", "--whatprovides", name])[0] != 0]
+        return ([] if has_cluster else packages[:1]) + others + sudo
+    statuses = shell("dpkg-query --show '--showformat=${Package} ${db:Status-Status}\\n' " + shlex.join(packages))
     return missing_packages(packages, statuses, _read_text("/var/lib/apt/extended_states")) + sudo
 
 
-def list_clusters(module: AnsibleModule) -> list[PostgresCluster]:
-    program = module.get_bin_path("pg_lsclusters")
-    return parse_clusters(module.run_command([program, "--no-header"], check_rc=True)[1]) if program else []
+def find_unprepared(shell: Shell, cluster: PostgresCluster) -> list[str]:
+    if not cluster.is_from_unit:
+        return []
+    includes = re.search(r"^\s*include_dir\s*=?\s*'conf\.d'", _read_text(f"{cluster.configuration}/postgresql.conf"), re.MULTILINE)
+    is_done = {
+        "data": not cluster.needs_initdb,
+        "conf.d": includes and os.path.isdir(f"{cluster.configuration}/conf.d"),
+        "enabled": shell(f"systemctl is-enabled {shlex.quote(cluster.unit)}") == "enabled",
+    }
+    return [name for name, done in is_done.items() if not done]
 
 
 def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, expected: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -227,8 +253,8 @@ def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, exp
 
 
 def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: dict[str, t.Any]) -> dict[str, t.Any]:
-    directory = f"/etc/postgresql/{cluster.label}"
-    postgresql = PostgreSQL(module, cluster.data_directory, f"/usr/lib/postgresql/{cluster.version}/bin")
+    directory = cluster.configuration
+    postgresql = PostgreSQL(module, cluster.data_directory, cluster.binaries)
     result: dict[str, t.Any]
     if postgresql.is_running(must_answer=False):
         result = compare_server(module, postgresql, f"{directory}/conf.d/holdfast.conf", expected)
@@ -244,17 +270,19 @@ def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: d
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
-    if not os.path.exists("/etc/debian_version"):
-        module.fail_json(msg="refused", refusals=[NOT_DEBIAN])
-    missing = find_missing_packages(module, module.params["packages"])
-    clusters = list_clusters(module)
+
+    def shell(command: str) -> str:
+        return str(module.run_command(["/bin/sh", "-c", command], expand_user_and_vars=False)[1]).strip()
+
+    clusters = find_clusters(shell)
+    missing = find_missing_packages(module, shell, bool(clusters))
     cluster = choose_cluster(clusters, module.params["cluster"])
-    # The package postgresql may still make the cluster.
-    if cluster is None and "postgresql" not in missing:
+    # The package of the server may still make the cluster.
+    if cluster is None and not set(module.params["packages"][:1]) & set(missing):
         module.fail_json(msg="refused", refusals=[cluster_choice_error(clusters)])
-    result = {"changed": False, "missing_packages": missing, "cluster": cluster._asdict() if cluster else None}
+    result: dict[str, t.Any] = {"changed": False, "missing_packages": missing, "cluster": cluster._asdict() if cluster else None}
     if cluster and module.params["expected"]:
-        result.update(compare_cluster(module, cluster, module.params["expected"]))
+        result.update(compare_cluster(module, cluster, module.params["expected"]), unprepared=find_unprepared(shell, cluster))
     module.exit_json(**result)
 
 

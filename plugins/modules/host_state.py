@@ -54,6 +54,19 @@ options:
       pin_file:
         description: The file with the PIN of a token. The module only checks whether it exists.
         type: path
+  distribution:
+    description: The distribution to assume, as in C(sso_distribution). By default the one in C(/etc/os-release).
+    type: str
+  ports:
+    description:
+      - If it is given, the module tests the ports of other hosts that this one needs. Their addresses come from the inventory.
+      - It has this host's C(address), C(port), C(topology), C(engine), C(database_host) and C(database_port).
+    type: dict
+  connect:
+    description: The C(host), C(port) and C(protocol) of each port to test. The task derives this from O(ports).
+    type: list
+    elements: dict
+    default: []
   known:
     description: An earlier result. If it is given, the task returns it, and does not connect to the host.
     type: dict
@@ -71,7 +84,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 host:
-  description: The host's C(platform), C(parts), C(files), C(builds), C(current) build, C(accounts), C(rights_check), C(sealing) and C(unit).
+  description:
+    - The host's C(platform), C(closed_ports), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
+      C(rights_check), C(sealing) and C(unit).
   returned: success
   type: dict
 server:
@@ -84,6 +99,8 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils import _host_state
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._ports import probe_ports
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import find_clusters
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
 
@@ -95,7 +112,13 @@ READ_SPEC: dict[str, t.Any] = {
     "fingerprints": {"type": "dict", "default": {}},
     "pin_file": {"type": "path"},
 }
-SPEC: dict[str, t.Any] = {"read": {"type": "dict", "default": {}, "options": READ_SPEC}, "known": {"type": "dict"}}
+SPEC: dict[str, t.Any] = {
+    "read": {"type": "dict", "default": {}, "options": READ_SPEC},
+    "distribution": {"type": "str"},
+    "ports": {"type": "dict"},
+    "connect": {"type": "list", "elements": "dict", "default": []},
+    "known": {"type": "dict"},
+}
 
 
 def main() -> None:
@@ -105,9 +128,12 @@ def main() -> None:
     def shell(command: str) -> str:
         return str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
 
+    clusters = find_clusters(shell)
     host = {
-        "platform": _host_state.read_platform(),
-        "parts": _host_state.read_parts(shell),
+        "platform": _host_state.read_platform(shell),
+        "closed_ports": probe_ports(module.params["connect"]),
+        "parts": _host_state.read_parts(any(not each.needs_initdb for each in clusters)),
+        "postgresql": [each._asdict() for each in clusters],
         "files": _host_state.describe_files(params["hashed"], params["listed"]),
         **_host_state.read_builds(params["root"]),
         "accounts": _host_state.read_accounts(params["accounts"]),

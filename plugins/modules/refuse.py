@@ -27,6 +27,11 @@ options:
     description: The message of the failed task.
     type: str
     default: refused
+  warnings:
+    description: What to print as warnings. They do not make the task fail.
+    type: list
+    elements: str
+    default: []
 extends_documentation_fragment:
   - holdfast.sso._control_node.info_attributes
 notes:

@@ -32,7 +32,7 @@ def nspawn(release: str) -> tuple[list[str], list[str]]:
         "TARGET": f"/opt/ssod/{house['directory']}",
         "CHECKSUM": house["sha256"],
         "PYTHON": PYTHONS[release],
-        "ANSIBLE_PYTHON": "python3",
+        "INTERPRETER": "python3",
         "INSTALL_FROM": "wheelhouse",
     }
     options = [f"--bind-ro={house['archive']}:{ARCHIVE}", *(f"--setenv={name}={value}" for name, value in variables.items())]

@@ -64,12 +64,13 @@ FENCE_PLUG_OPTIONS = ("port", "plug")
 Parameters = t.Mapping[str, t.Any]
 
 
-def fence_packages(agents: t.Iterable[str], release: int) -> list[str]:
-    """Debian's packages with these agents and with what they need. `release` is 12 or later."""
-    packages = set()
+def fence_packages(agents: t.Iterable[str], release: int = 13, bundles: t.Sequence[str] = ()) -> list[str]:
+    """The packages with these agents and with what they need. `bundles` have all agents together, like the one package of Debian 12."""
+    bundles = bundles or (["fence-agents"] if release < 13 else [])
+    packages: set[str] = set()
     for agent in agents:
         agent_package = IRREGULAR_FENCE_PACKAGES.get(agent, agent.replace("fence_", "fence-agents-", 1).replace("_", "-"))
-        packages.add(agent_package if release >= 13 or agent_package == "fence-virt" else "fence-agents")
+        packages.update(bundles if bundles and agent_package != "fence-virt" else [agent_package])
         packages |= {package for package, users in FENCE_AGENT_DEPENDENCIES.items() if agent.replace("fence_", "", 1) in users.split()}
     return sorted(packages)
 

@@ -22,12 +22,13 @@ HostState = t.Mapping[str, t.Any]  # the result of the module host_state
 Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`
 
 STEP_ORDER = (
+    *("firewall", "packages", "selinux"),
     *("identity", "directories", "venv", "keys", "sealing/create_key", "sealing/token", "snapshots", "configure"),
     *("check_version", "migrate", "refuse_migration", "switch", "start", "restart/outdated"),
     *("find_signer", "rights/first_start", "enrol_elsewhere", "enrol", "prune", "sealing/remove_old_key", "check_mode"),
 )
 # These have tasks that run once, on the first host. So if one host needs such a step, all hosts take it.
-SHARED_STEPS = {"keys", "migrate", "refuse_migration", "restart/outdated", "find_signer"}
+SHARED_STEPS = {"firewall", "keys", "migrate", "refuse_migration", "restart/outdated", "find_signer"}
 # These do nothing if no server can be asked, as in a new environment.
 SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
 
@@ -50,12 +51,15 @@ class Installation:
     check_mode: bool = False
     is_scratch: bool = False
     starts_unchecked: bool = False
+    manages_firewall: bool = False
+    manages_selinux: bool = False
 
 
 def install_plan(wanted: Installation) -> dict[str, t.Any]:
     """What a host needs before it can be configured."""
     host = wanted.state["host"]
-    wheels = wanted.wheelhouses[platform_name(host["platform"])]
+    platform = host["platform"]
+    wheels = wanted.wheelhouses[platform_name(platform)]
     is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
     # All servers refuse a removed server until it has a new key. Check mode makes no key.
     was_removed = (wanted.state.get("server") or {}).get("sentence", "").startswith("REMOVED")
@@ -65,6 +69,9 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
     if wanted.check_mode and wanted.user not in host["accounts"]:
         directories = [each for each in directories if each["owner"] != wanted.user]  # Ansible would warn of the missing user
     steps = {
+        "firewall": wanted.manages_firewall,
+        "packages": platform["os"]["python_packages"] and platform["python"] not in platform["pythons"],
+        "selinux": wanted.manages_selinux and platform["has_selinux"],
         "identity": wanted.user not in host["accounts"] or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
         "directories": directories,
         "venv": not is_installed,
@@ -75,7 +82,7 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
         "check_mode": is_predicting,
     }
     return {
-        "steps": [name for name, is_due in steps.items() if is_due and (name in ("venv", "switch") or not wanted.is_scratch)],
+        "steps": [name for name, is_due in steps.items() if is_due and (name in ("packages", "venv", "switch") or not wanted.is_scratch)],
         "directories": directories,
         "wheels": wheels,
         "version_before": re.sub(r"-py[0-9.]+$", "", host["current"]),

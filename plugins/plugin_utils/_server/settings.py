@@ -71,7 +71,7 @@ def _host_errors(settings: ServerSettings) -> t.Iterator[str]:
     if name not in settings.servers:
         yield f"{name} is not in group sso_servers: add it there, or to sso_master or sso_standbys below it"
     if tuple(map(int, platform["python"].split("."))) < MIN_PYTHON:
-        yield f"Python is {platform['python']} on {name}: ssod needs 3.11 or newer (Debian 12)"
+        yield f"Python is {platform['python']} on {name}: ssod needs 3.11 or newer. Name such a Python in ansible_python_interpreter"
     if not platform["has_systemd"]:
         yield f"{name} is not run by systemd, which starts ssod and unseals its key"
     if platform["user"] != "root":

@@ -63,7 +63,7 @@ argument_specs:
         default: {}
       sso_fence_packages:
         description:
-          - Debian packages of the members' fence agents, and of the programs that the agents call. By default the role finds them by
+          - Packages of the members' fence agents, and of the programs that the agents call. By default the role finds them by
             the agents' names.
         type: list
         elements: str

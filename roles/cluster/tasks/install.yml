@@ -1,34 +1,16 @@
 ---
-# The module apt is slow. It runs only if this task finds a missing package, or one that `apt autoremove` could remove.
-- name: Check which packages this host has
-  ansible.builtin.command:
-    argv: "{{ ['apt-mark', 'showmanual'] + _sso_cluster_packages }}"
-  register: __sso_installed
-  check_mode: false
-  changed_when: false
-
 - name: Install Corosync, Pacemaker and the fence agents, without starting anything
-  ansible.builtin.apt:
-    name: "{{ _sso_cluster_missing }}"
-    state: present
-    install_recommends: false
-    policy_rc_d: 101
-  register: __sso_packages
-  when: _sso_cluster_missing | length > 0
-  failed_when: __sso_packages is failed and __sso_packages.msg is not search('No package matching|Unable to fetch')
+  holdfast.sso.packages:
+    names: "{{ _sso_cluster_packages }}"
+    manager: "{{ _sso_os.package_manager }}"
+    start_services: false
 
-- name: Install the packages that were missing or outdated in the old package lists
-  ansible.builtin.apt:
-    name: "{{ _sso_cluster_missing }}"
-    state: present
-    update_cache: true
-    install_recommends: false
-    policy_rc_d: 101
-  register: __sso_packages_again
-  when: __sso_packages.msg | default('') is search('No package matching|Unable to fetch')
-  # In check mode, apt does not fetch package lists, and may not find a package on a clean host. This only means that it would be installed.
-  failed_when: __sso_packages_again is failed and not (ansible_check_mode and 'No package matching' in __sso_packages_again.msg)
-  changed_when: __sso_packages_again is changed or 'No package matching' in __sso_packages_again.msg | default('')
+- name: Open the port of Corosync in firewalld
+  holdfast.sso.firewalld_service:
+    name: holdfast-corosync
+    ports: [5405/udp]
+    zone: "{{ sso_firewalld_zone }}"
+  when: sso_firewalld_zone | default('', true) != ''
 
 - name: Check which programs exist
   ansible.builtin.command:

@@ -1,7 +1,9 @@
 ---
-- name: Read the type of this host
-  ansible.builtin.setup:
-    gather_subset: ["!all", "!min", distribution]
+- name: Refuse a distribution that cannot work
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: platform
+  when: _sso_os is not defined  # site.yml has checked all hosts
 
 # Prints a line for each of these: who wrote corosync.conf, the cluster's name, each member with its id, whether there are resources, and
 # the difference between this host's clock and the control node's. The task is quick, so the difference is exact enough.

@@ -1,23 +1,21 @@
 ---
-- name: Install the quorum device
-  ansible.builtin.apt:
-    name: corosync-qnetd
-    state: present
-    install_recommends: false
-  register: __sso_packages
-  failed_when: __sso_packages is failed and __sso_packages.msg is not search('No package matching|Unable to fetch')
+- name: Refuse a distribution that cannot work
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: platform
+  when: _sso_os is not defined  # site.yml has checked all hosts
 
-- name: Install the packages that were missing or outdated in the old package lists
-  ansible.builtin.apt:
-    name: corosync-qnetd
-    state: present
-    update_cache: true
-    install_recommends: false
-  register: __sso_packages_again
-  when: __sso_packages.msg | default('') is search('No package matching|Unable to fetch')
-  # In check mode, apt does not fetch package lists, and may not find a package on a clean host. This only means that it would be installed.
-  failed_when: __sso_packages_again is failed and not (ansible_check_mode and 'No package matching' in __sso_packages_again.msg)
-  changed_when: __sso_packages_again is changed or 'No package matching' in __sso_packages_again.msg | default('')
+- name: Install the quorum device
+  holdfast.sso.packages:
+    names: [corosync-qnetd]
+    manager: "{{ _sso_os.package_manager }}"
+
+- name: Open the port of the quorum device in firewalld
+  holdfast.sso.firewalld_service:
+    name: holdfast-quorum-device
+    ports: [5403/tcp]
+    zone: "{{ sso_firewalld_zone }}"
+  when: sso_firewalld_zone | default('', true) != ''
 
 - name: Check whether the quorum device runs, with TLS only
   ansible.builtin.shell: |

@@ -11,9 +11,8 @@ _sso_corosync_stamp: /run/holdfast-corosync.sha256
 _sso_corosync_fingerprint: sha256sum {{ _sso_corosync_config }}
 _sso_qdevice_database: /etc/corosync/qdevice/net/nssdb
 _sso_cluster_packages: >-
-  {{ ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'resource-agents'] + (['corosync-qdevice'] if _sso_has_quorum_device else [])
+  {{ _sso_os.cluster_packages + (['corosync-qdevice'] if _sso_has_quorum_device else [])
      + sso_fence_packages | default(_sso_fence_packages) | holdfast.sso.as_list }}
-_sso_cluster_missing: "{{ _sso_cluster_packages | difference(__sso_installed.stdout_lines) }}"
 
 _sso_token_retransmits: 10
 # Corosync divides the token timeout by (retransmits + 0.2), and refuses a result below 30 ms.
@@ -22,7 +21,7 @@ _sso_shortest_token: "{{ (30 * (_sso_token_retransmits + 0.2)) | round(0, 'ceil'
 # Every member must be able to fence all others, so it needs the agents of all.
 _sso_fence_agents: "{{ _sso_members | map('extract', hostvars, 'sso_fence_agent') | map('default', '', true) | select | unique | sort }}"
 _sso_absent_programs: "{{ (['corosync', 'pacemakerd', 'cibadmin'] + _sso_fence_agents) | difference(__sso_programs.stdout_lines) }}"
-_sso_fence_packages: "{{ _sso_fence_agents | holdfast.sso.fence_packages(ansible_facts['distribution_major_version'] | int) }}"
+_sso_fence_packages: "{{ _sso_fence_agents | holdfast.sso.fence_packages(bundles=_sso_os.fence_bundles) }}"
 _sso_secret_names: "(?i)pass|secret|token|key|community"
 
 # Node ids must not change. Known members keep theirs, and new members get the next ones.

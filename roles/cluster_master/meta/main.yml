@@ -9,4 +9,6 @@ galaxy_info:
   platforms:
     - name: Debian
       versions: [bookworm, trixie]
+    - name: Ubuntu
+      versions: [noble]
 dependencies: []

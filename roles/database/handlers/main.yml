@@ -1,7 +1,7 @@
 ---
 - name: Make PostgreSQL read its files, after they were checked
   holdfast.sso.database_settings:
-    data_directory: "{{ _sso_cluster[2] }}"
+    data_directory: "{{ _sso_cluster.data_directory }}"
     binaries: "{{ _sso_database_binaries }}"
     file: "{{ _sso_database_file }}"
     settings: "{{ _sso_database_settings }}"

@@ -7,7 +7,7 @@
     owner: postgres
     group: postgres
     mode: "0644"
-    validate: "{{ _sso_database_binaries }}/postgres -C ssl_crl_file -D {{ _sso_cluster[2] }} -c config_file=%s"
+    validate: "{{ _sso_database_binaries }}/postgres -C ssl_crl_file -D {{ _sso_cluster.data_directory }} -c config_file=%s"
   when: _sso_crl_content != ''
   notify: Check and reload PostgreSQL
 

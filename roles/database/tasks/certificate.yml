@@ -23,5 +23,5 @@
       service: postgresql
       # Pacemaker may run PostgreSQL instead of systemd. pg_ctl's status is 3 if PostgreSQL is stopped.
       reload: [runuser, -u, postgres, --, sh, -c, '"$0" reload -D "$1" || { "$0" status -D "$1"; [ $? = 3 ]; }',
-               "{{ _sso_database_binaries }}/pg_ctl", "{{ _sso_cluster[2] }}"]
+               "{{ _sso_database_binaries }}/pg_ctl", "{{ _sso_cluster.data_directory }}"]
       flag: "{{ _sso_database_configuration }}/conf.d/holdfast-not-renewed.conf"

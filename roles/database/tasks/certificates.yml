@@ -28,7 +28,7 @@
     ansible_python_interpreter: /usr/bin/python3
   community.postgresql.postgresql_query:
     login_db: postgres
-    login_port: "{{ _sso_cluster[3] }}"
+    login_port: "{{ _sso_cluster.port }}"
     query: >-
       SELECT pg_terminate_backend(s.pid) FROM pg_stat_ssl s JOIN pg_stat_activity a USING (pid)
       WHERE a.usename = %s AND s.client_dn LIKE %s

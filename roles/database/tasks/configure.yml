@@ -6,7 +6,7 @@
     owner: postgres
     group: postgres
     mode: "0644"
-    validate: "{{ _sso_database_binaries }}/postgres -C ssl_min_protocol_version -D {{ _sso_cluster[2] }} -c config_file=%s"
+    validate: "{{ _sso_database_binaries }}/postgres -C ssl_min_protocol_version -D {{ _sso_cluster.data_directory }} -c config_file=%s"
   notify: Check and reload PostgreSQL
 
 - name: Let the SSO servers log in

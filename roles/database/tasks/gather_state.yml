@@ -3,6 +3,7 @@
   holdfast.sso.database_state:
     cluster: "{{ sso_database_cluster }}"
     packages: "{{ _sso_database_packages if _sso_database_installs | default(false) else [] }}"
+    package_manager: "{{ _sso_os.package_manager if _sso_database_installs | default(false) else omit }}"
     expected:
       tls_directory: "{{ _sso_database_tls }}"
       settings: "{{ _sso_database_settings }}"

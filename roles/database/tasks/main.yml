@@ -5,9 +5,13 @@
 - name: Install PostgreSQL
   ansible.builtin.import_tasks: install.yml
 
+- name: Prepare a cluster that its package has not prepared
+  ansible.builtin.include_tasks: prepare.yml
+  when: __sso_database_state.unprepared | default([]) | length > 0
+
 - name: Give PostgreSQL a certificate, its settings and the SSO database
-  # In check mode on a clean host, PostgreSQL is not installed yet.
-  when: __sso_database_state.cluster is not none
+  # In check mode on a clean host, PostgreSQL has no data yet.
+  when: __sso_database_state.cluster is not none and not (ansible_check_mode and 'data' in __sso_database_state.unprepared)
   block:
     - name: Give PostgreSQL a certificate
       ansible.builtin.import_tasks: certificate.yml

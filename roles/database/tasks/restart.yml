@@ -14,9 +14,13 @@
       changed_when: false
 
     - name: Read PostgreSQL's log
-      ansible.builtin.shell: "[ ! -e {{ _sso_log }} ] || tail --lines 20 {{ _sso_log }}"  # PostgreSQL may log elsewhere
-      vars:
-        _sso_log: /var/log/postgresql/postgresql-{{ _sso_cluster[0] }}-{{ _sso_cluster[1] }}.log
+      # PostgreSQL may log elsewhere, or in a file for each day.
+      ansible.builtin.shell: |
+        newest=
+        for file in $log; do [ ! -f "$file" ] || [ "$file" -ot "$newest" ] || newest=$file; done
+        [ -z "$newest" ] || tail --lines 20 "$newest"
+      environment:
+        log: "{{ _sso_cluster.log }}"
       register: __sso_restart_log
       changed_when: false
 

@@ -4,15 +4,15 @@ _sso_database_role: ssod
 _sso_database_map: sso
 # The role database_cluster uses the tasks of this role. It sets this to true, because Pacemaker then runs PostgreSQL.
 _sso_database_is_member: false
-_sso_database_packages: [postgresql, python3-psycopg2, python3-cryptography]
+_sso_database_more_packages: []
+_sso_database_packages: "{{ [_sso_os.postgresql_server] + _sso_os.postgresql_packages + _sso_database_more_packages }}"
 _sso_database_tls: /etc/postgresql/tls
 # All servers of the inventory, except the one that remove_server.yml is removing.
 _sso_server_names: "{{ groups['sso_servers'] | default([]) | difference([sso_removed_server | default('', true)]) | sort }}"
-# The version, name, data directory and present port of the PostgreSQL cluster.
-_sso_cluster: "{{ ['version', 'name', 'data_directory', 'port'] | map('extract', __sso_database_state.cluster) | list }}"
-_sso_database_configuration: "/etc/postgresql/{{ _sso_cluster[0] }}/{{ _sso_cluster[1] }}"
-_sso_database_binaries: "/usr/lib/postgresql/{{ _sso_cluster[0] }}/bin"
-_sso_database_service: "postgresql@{{ _sso_cluster[0] }}-{{ _sso_cluster[1] }}.service"
+_sso_cluster: "{{ __sso_database_state.cluster }}"
+_sso_database_configuration: "{{ _sso_cluster.configuration }}"
+_sso_database_binaries: "{{ _sso_cluster.binaries }}"
+_sso_database_service: "{{ _sso_cluster.unit }}"
 _sso_database_file: "{{ _sso_database_configuration }}/conf.d/holdfast.conf"
 _sso_database_settings:
   listen_addresses: "{{ sso_database_listen }}"

@@ -11,7 +11,7 @@
     owner: postgres
     group: postgres
     mode: "0644"
-    validate: "{{ _sso_database_binaries }}/postgres -C recovery_target_timeline -D {{ _sso_cluster[2] }} -c config_file=%s"
+    validate: "{{ _sso_database_binaries }}/postgres -C recovery_target_timeline -D {{ _sso_cluster.data_directory }} -c config_file=%s"
   notify: Check and reload PostgreSQL
 
 # In a cluster of two, one member may continue alone. In a larger cluster, no member may.

@@ -5,7 +5,7 @@
     [ ! -e standby.signal ] || echo standby
     find base -mindepth 1 -maxdepth 1 ! -name 1 ! -name 4 ! -name 5 ! -name pgsql_tmp -printf 'databases\n' -quit
     {{ _sso_database_binaries }}/pg_ctl status -D . >/dev/null && echo runs
-    {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ _sso_cluster[3] }} -d postgres --command \
+    {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ _sso_cluster.port }} -d postgres --command \
       "SELECT CASE WHEN pg_is_in_recovery() THEN 'follows' ELSE 'primary' END
        UNION ALL SELECT 'replicator' FROM pg_roles WHERE rolname = '{{ _sso_database_replicator }}'
        UNION ALL SELECT 'restart' FROM pg_settings WHERE pending_restart

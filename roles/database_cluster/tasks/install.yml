@@ -4,7 +4,7 @@
     name: holdfast.sso.database
     tasks_from: install
   vars:
-    _sso_database_packages: [postgresql, python3-psycopg2, python3-cryptography, resource-agents-paf]
+    _sso_database_more_packages: [resource-agents-paf]
 
 - name: Make the directories for our agent and its tools
   ansible.builtin.file:

@@ -9,7 +9,7 @@ _sso_database_tools: /usr/local/lib/holdfast
 _sso_database_rejoin: "{{ _sso_database_tools }}/sso-database-rejoin"
 _sso_database_pair: "{{ _sso_database_tools }}/sso-database-pair"
 _sso_database_settings_tool: "{{ _sso_database_tools }}/sso-database-settings"
-_sso_database_data: "{{ _sso_cluster[2] }}"
+_sso_database_data: "{{ _sso_cluster.data_directory }}"
 _sso_member_addresses: >-
   {%- set addresses = {} -%}
   {%- for name in _sso_database_members -%}

@@ -13,7 +13,7 @@ argument_specs:
         default: default
       sso_monitoring_install:
         description:
-          - Whether to install and configure Debian's Prometheus and Alertmanager.
+          - Whether to install and configure the distribution's Prometheus and Alertmanager.
           - With C(false), the role only writes the alert rules, the list of servers, the certificate and a scrape configuration into
             O(sso_monitoring_directory), for a Prometheus that you already have.
         type: bool

@@ -9,9 +9,9 @@
   loop: ["{{ sso_monitoring_directory }}", "{{ _sso_monitoring_tls }}", "{{ sso_monitoring_directory }}/dashboards"]
 
 - name: Install what makes the key of the certificate, on a host without our packages
-  ansible.builtin.package:
-    name: python3-cryptography
-    state: present
+  holdfast.sso.packages:
+    names: [python3-cryptography]
+    manager: "{{ _sso_os.package_manager }}"
   when: not sso_monitoring_install | bool
 
 - name: Give this host a certificate, which identifies it to the SSO servers

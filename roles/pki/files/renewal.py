@@ -151,8 +151,8 @@ def _changed_at(path: Path) -> datetime.datetime:
     """When a file was written, or a link to it was replaced or deleted."""
     for candidate in (path, path.parent):
         with contextlib.suppress(OSError):
-            return datetime.datetime.fromtimestamp(max(candidate.lstat().st_ctime, candidate.stat().st_ctime), datetime.UTC)
-    return datetime.datetime.fromtimestamp(0, datetime.UTC)
+            return datetime.datetime.fromtimestamp(max(candidate.lstat().st_ctime, candidate.stat().st_ctime), datetime.timezone.utc)
+    return datetime.datetime.fromtimestamp(0, datetime.timezone.utc)
 
 
 def _install(settings: Settings, certificate: PemFile, key: PemFile) -> None:
@@ -233,4 +233,4 @@ def _write_or_delete(path: Path, content: bytes) -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(renew(read_settings(sys.argv[1]), datetime.datetime.now(datetime.UTC)) or None)
+    sys.exit(renew(read_settings(sys.argv[1]), datetime.datetime.now(datetime.timezone.utc)) or None)

@@ -3,44 +3,40 @@
 - name: Read the files
   ansible.builtin.import_tasks: recover/read_dump.yml
 
+- name: Refuse a distribution that cannot work, and closed ports
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: platform
+  vars:
+    _sso_tests_ports: true
+    _sso_heading: the recovery was refused, and nothing was changed
+
 # The mark records to which dump the data on a host belongs, so that an interrupted recovery can continue.
 - name: Check whether this host already has an environment
   ansible.builtin.shell: |
-    set -o pipefail
-    for path in /etc/ssod/ssod.toml /var/lib/ssod/keyring.sealed /var/lib/ssod/sso.db /etc/postgresql/*/*/conf.d/holdfast.conf; do
+    cd /
+    for path in /etc/ssod/ssod.toml /var/lib/ssod/keyring.sealed /var/lib/ssod/sso.db; do
       [ ! -e "$path" ] || echo "$path"
     done
-    pg_lsclusters --no-header 2>/dev/null | while read -r version name port status _; do
-      [ "$status" = online ] || continue
-      cd / && runuser -u postgres -- psql --no-psqlrc --tuples-only --no-align --port="$port" --dbname={{ _sso_database }} \
-        --command="SELECT 'the database {{ _sso_database }} of PostgreSQL $version/$name' WHERE to_regclass('environment') IS NOT NULL" 2>/dev/null
-    done || true  # PostgreSQL or the database may not exist here
+    {% for each in __sso_platform.host.postgresql %}
+    ls {{ (each.configuration ~ '/conf.d/holdfast.conf') | quote }} 2>/dev/null
+    runuser -u postgres -- {{ (each.binaries ~ '/psql') | quote }} -XAt --port={{ each.port | int }} --dbname={{ _sso_database }} 2>/dev/null \
+      --command="SELECT 'the database {{ _sso_database }} of PostgreSQL {{ each.version }}/{{ each.name }}' WHERE to_regclass('environment') IS NOT NULL"
+    {% endfor %}
     cat {{ _sso_recovery_mark }} 2>/dev/null || true
-  args:
-    executable: /bin/bash
   register: __sso_holds
   check_mode: false
   changed_when: false
 
 - name: Find the version of PostgreSQL that would restore the dump
-  ansible.builtin.shell: |
-    set -o pipefail
-    candidate() { LC_ALL=C apt-cache "$@" policy postgresql | sed -n 's/^ *Candidate: *\([0-9]\+\).*/\1/p'; }
-    pg_lsclusters --no-header 2>/dev/null | while read -r version name _; do
-      case $cluster in "" | "$version/$name") echo "$version" ;; esac
-    done | grep . && exit
-    candidate | grep . && exit
-    # A clean host has no package lists yet. Fetch them to a temporary directory, because this task must change nothing.
-    lists=$(mktemp --directory)
-    trap 'rm -rf "$lists"' EXIT
-    chmod 0755 "$lists"
-    set -- --option=Dir::State::Lists="$lists" --option=Dir::Cache::pkgcache= --option=Dir::Cache::srcpkgcache=
-    apt-get "$@" --quiet=2 update >/dev/null
-    candidate "$@"
-  args:
-    executable: /bin/bash
-  environment:
-    cluster: "{{ sso_database_cluster | default('', true) }}"
+  ansible.builtin.command:
+    argv: [sh, -c, "{{ 'echo ' ~ _sso_installed[-1].version | int if _sso_installed else _sso_os.postgresql_version_command }}"]
+    expand_argument_vars: false
+  vars:
+    _sso_label: "{{ sso_database_cluster | default('', true) | split('/') }}"
+    _sso_installed: >-
+      {{ __sso_platform.host.postgresql if _sso_label == ['']
+         else __sso_platform.host.postgresql | selectattr('version', 'eq', _sso_label[0]) | selectattr('name', 'eq', _sso_label[-1]) }}
   register: __sso_restoring
   check_mode: false
   changed_when: false

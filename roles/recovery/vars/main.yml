@@ -61,7 +61,7 @@ _sso_handed_over: >-
 # The real environment may be on the same host, so the proof gets no access to it.
 _sso_proof_limits:
   - CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_CHOWN
-  - "InaccessiblePaths=-/etc/ssod -/var/lib/ssod -/run/ssod -/etc/postgresql -/var/lib/postgresql -/run/postgresql -/var/backups"
+  - "InaccessiblePaths=-/etc/ssod -/var/lib/ssod -/run/ssod -/etc/postgresql -/var/lib/postgresql -/var/lib/pgsql -/run/postgresql -/var/backups"
   - "BindReadOnlyPaths={{ _sso_scratch }}/passwd:/etc/passwd"
 # A snapshot contains its backup. If a recovery has made the directory `unpacked`, the proof leaves the snapshot's files there.
 _sso_proof_properties: >-
@@ -138,8 +138,8 @@ _sso_words: >-
   "$0" "$@" --json "$CREDENTIALS_DIRECTORY"/secret.age
   {{ [_sso_opener ~ ' "$CREDENTIALS_DIRECTORY"/'] | product(_sso_openers) | map('join') | join(' ') }}
 _sso_opened_with: ["--database", "{{ _sso_engine.url }}"]
-_sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/postgresql&port={{ _sso_cluster[3] | default('') }}&options=-c%20role%3Dssod"
-_sso_psql: "runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster[3] | default('') }}"
+_sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/postgresql&port={{ _sso_cluster.port | default('') }}&options=-c%20role%3Dssod"
+_sso_psql: "runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster.port | default('') }}"
 _sso_recovery_locale: >-
   {{ "LOCALE '" ~ _sso_database_new_locale ~ "'" if _sso_database_new_locale | default('') else '' }}
 # The dump of an external database can have its tables in any schema. The servers look for them in `public`.
@@ -179,7 +179,7 @@ _sso_engines:
       install --owner=postgres --mode=0600 {{ _sso_scratch }}/dump {{ _sso_scratch }}/sqlite/dump
       runuser -u postgres -- {{ _sso_prover | default('') }} database copy {{ _sso_scratch }}/sqlite/dump --database '{{ _sso_postgresql_url }}'
       {% else %}
-      runuser -u postgres -- pg_restore --port={{ _sso_cluster[3] | default('') }} --dbname=sso_recovery --role=ssod --no-owner \
+      runuser -u postgres -- pg_restore --port={{ _sso_cluster.port | default('') }} --dbname=sso_recovery --role=ssod --no-owner \
         --no-privileges --exit-on-error --single-transaction <{{ _sso_scratch }}/dump
       {{ _sso_psql }} --dbname=sso_recovery --command={{ _sso_move_to_public | quote }}
       {% endif %}

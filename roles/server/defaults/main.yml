@@ -22,6 +22,9 @@ sso_takeover_after: 10
 sso_adopt_rights: false
 sso_install_from: wheelhouse
 sso_wheelhouse_archive: ""
+sso_distribution: ""
+sso_check_ports: true
+sso_firewalld_zone: ""
 sso_port: 7443
 sso_database_port: 5432
 sso_sealing_provider: systemd-creds

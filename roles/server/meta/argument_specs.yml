@@ -67,6 +67,27 @@ argument_specs:
       sso_wheelhouse_python:
         description: A Python interpreter on the control node that has pip. By default the one that runs Ansible.
         type: path
+      sso_distribution:
+        description:
+          - Treats the host as this distribution, such as C(rhel 9) or C(debian 13). By default, the one in C(/etc/os-release) counts.
+          - With it, you can try a newer release or a rebuild that Holdfast would refuse. Nobody has tested that.
+        type: str
+        default: ""
+      sso_check_ports:
+        description: Whether to test the ports between the hosts, and to refuse a run if one is closed.
+        type: bool
+        default: true
+      sso_firewalld_zone:
+        description:
+          - The zone of firewalld in which the roles open their ports, such as C(public). A host without a running firewalld is left alone.
+          - If empty, the roles do not change a firewall.
+        type: str
+        default: ""
+      sso_manage_selinux:
+        description:
+          - Whether to install the SELinux module that lets units load credentials from C(ssod). A host without SELinux is left alone.
+          - If it is not set, the role installs nothing, and warns where SELinux is enforcing.
+        type: bool
       sso_port:
         description: Port for mutual TLS.
         type: int
@@ -354,7 +375,7 @@ argument_specs:
             type: str
   add:
     short_description: Check whether a server can be added to the environment
-    description: Changes nothing. C(add_server.yml) runs this entry point on all servers before it adds O(sso_new_server).
+    description: Changes nothing but firewalld. C(add_server.yml) runs this entry point on all servers before it adds O(sso_new_server).
     options: &server
       sso_operator:
         description: Unix user who sends the requests of playbooks to C(ssod).

@@ -9,4 +9,8 @@ galaxy_info:
   platforms:
     - name: Debian
       versions: [bookworm, trixie]
+    - name: Ubuntu
+      versions: [noble]
+    - name: EL
+      versions: ["9", "10"]
 dependencies: []

@@ -1,5 +1,5 @@
 ---
-# Runs on all servers. It checks whether the server sso_new_server can be added, and changes nothing.
+# Runs on all servers. It checks whether the server sso_new_server can be added. It changes nothing but the firewall of that server.
 - name: Ask every server for its state
   ansible.builtin.import_tasks: ask_servers.yml
   vars:
@@ -10,6 +10,23 @@
     heading: the addition was refused, and nothing was changed
     reasons: "{{ sso_new_server | default('', true) | holdfast.sso.addition_errors(groups=groups, looks=_sso_infos) + _sso_group_errors }}"
   run_once: true
+
+- name: Check the distributions and the ports
+  when: inventory_hostname in _sso_running_servers
+  vars:
+    _sso_running_servers: "{{ _sso_answering + [sso_new_server] }}"
+  block:
+    - name: Refuse a distribution that cannot work, and closed ports
+      ansible.builtin.include_tasks: platform.yml
+      vars:
+        _sso_tests_ports: true
+        _sso_reachable_hosts: "{{ _sso_needed_hosts }}"
+        _sso_heading: the addition was refused, and nothing was changed
+
+    # Later plays have only the new server, so no other server could test its port.
+    - name: Open the firewall of the new server
+      ansible.builtin.include_tasks: firewall.yml
+      when: hostvars[sso_new_server]._sso_checked.opens_firewalld | default(false)
 
 # A clone of a server has the same private key. Removing one of the two would also revoke the other's certificate.
 - name: Record which private keys the new server cannot keep

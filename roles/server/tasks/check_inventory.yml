@@ -1,6 +1,8 @@
 ---
-- name: Check the variables of each server
+- name: Check the distribution of each host, and the variables of each server
   ansible.builtin.set_fact:
+    _sso_os: "{{ _sso_found_host.platform.os }}"
+    _sso_checked: "{{ _sso_host_check }}"
     _sso_parts: "{{ _sso_found_host.parts }}"
     _sso_server_errors: >-
       {{ inventory_hostname | holdfast.sso.server_errors(
@@ -10,13 +12,14 @@
            page_listen=sso_page_listen, local_api_listen=sso_local_api_listen, cache_max_age=sso_sealed_cache_max_age,
            sealing_provider=sso_sealing_provider, token_module=sso_sealing_token_module | default(''),
            token_label=sso_sealing_token_label | default(''), rclone_config=_sso_rclone_source if _sso_needs_rclone else '')
-         if _sso_is_server else [] }}
+         if _sso_is_server and 'user' in _sso_found_host.platform else [] }}
 
 # One task refuses for all hosts, so that a reason that they share is printed once.
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
-    reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten }}"
+    reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_errors }}"
+    warnings: "{{ _sso_closed_ports.warnings + _sso_hosts | map(attribute='_sso_checked.warnings') | flatten }}"
   vars:
     _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
     _sso_parts_by_host: "{{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_parts'))) }}"

@@ -19,6 +19,7 @@
 - name: Decide what must be installed
   ansible.builtin.set_fact:
     _sso_installation: "{{ _sso_decided }}"
+    _sso_os: "{{ _sso_platform.os }}"
     # Other hosts and other roles read these.
     _sso_version_before: "{{ _sso_decided.version_before }}"
     _sso_installed_in: "{{ _sso_root }}/{{ _sso_decided.wheels.directory }}"
@@ -29,7 +30,9 @@
     _sso_decided: >-
       {{ __sso_state | holdfast.sso.install_plan(
            wheelhouses=__sso_built.wheelhouses, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
-           directories=_sso_directories, check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked) }}
+           directories=_sso_directories + ([] if _sso_backups_parent.dest in __sso_state.host.files else [_sso_backups_parent]),
+           check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked,
+           manages_firewall=sso_firewalld_zone != '', manages_selinux=sso_manage_selinux | default(false) | bool) }}
 
 - name: Install ssod
   ansible.builtin.include_tasks:

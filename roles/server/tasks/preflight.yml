@@ -7,6 +7,9 @@
 
 - name: Check which parts of an environment this host has
   holdfast.sso.host_state:
+    read:
+      listed: "{{ _sso_rclone_programs }}"
+    distribution: "{{ sso_distribution }}"
   register: __sso_state
 
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database

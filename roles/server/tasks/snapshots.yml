@@ -15,25 +15,10 @@
   when: _sso_snapshot_directories | length > 0
 
 - name: Install rclone
-  ansible.builtin.apt:
-    name: rclone
-    state: present
-    install_recommends: false
-  register: __sso_packages
+  holdfast.sso.packages:
+    names: "{{ _sso_os.rclone_packages }}"
+    manager: "{{ _sso_os.package_manager }}"
   when: _sso_needs_rclone and not _sso_rclone_programs | intersect(__sso_state.host.files)
-  failed_when: __sso_packages is failed and __sso_packages.msg is not search('No package matching|Unable to fetch')
-
-- name: Install rclone if it was missing or outdated in the old package lists
-  ansible.builtin.apt:
-    name: rclone
-    state: present
-    update_cache: true
-    install_recommends: false
-  register: __sso_packages_again
-  when: __sso_packages.msg | default('') is search('No package matching|Unable to fetch')
-  # In check mode, apt does not fetch package lists, and may not find a package on a clean host. This only means that it would be installed.
-  failed_when: __sso_packages_again is failed and not (ansible_check_mode and 'No package matching' in __sso_packages_again.msg)
-  changed_when: __sso_packages_again is changed or 'No package matching' in __sso_packages_again.msg | default('')
 
 - name: Install the configuration of rclone
   holdfast.sso.secret_copy:

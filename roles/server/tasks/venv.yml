@@ -16,7 +16,7 @@
     TARGET: "{{ _sso_home }}"
     CHECKSUM: "{{ _sso_wheels.sha256 }}"
     PYTHON: "{{ _sso_platform.python }}"
-    ANSIBLE_PYTHON: "{{ _sso_platform.python_executable }}"
+    INTERPRETER: "{{ _sso_platform.python_executable }}"
     INSTALL_FROM: "{{ sso_install_from }}"
     INDEX_URL: "{{ sso_index_url | default('', true) }}"
   changed_when: true

@@ -4,7 +4,7 @@ _sso_administrators_group: sso-admins
 _sso_root: /opt/ssod
 _sso_current: /opt/ssod/current
 _sso_ssoctl: /opt/ssod/current/bin/ssoctl
-_sso_ssoctl_in_path: /usr/local/bin/ssoctl
+_sso_ssoctl_links: "{{ _sso_os.ssoctl_links }}"
 _sso_etc: /etc/ssod
 _sso_config: /etc/ssod/ssod.toml
 _sso_state: /var/lib/ssod
@@ -54,6 +54,8 @@ _sso_directories:
   - {dest: "{{ _sso_etc }}/tls", mode: "0755", owner: root, group: root}
   - {dest: "{{ _sso_sealing_dropin | dirname }}", mode: "0755", owner: root, group: root}
   - {dest: "{{ _sso_state }}", mode: "0700", owner: "{{ _sso_user }}", group: "{{ _sso_user }}"}
+# Enterprise Linux lacks the parent of sso_backup_host_dir. If Ansible made both at once, the parent would belong to the operator.
+_sso_backups_parent: {dest: /var/backups, mode: "0755", owner: root, group: root}
 _sso_wheels: "{{ _sso_installation.wheels }}"
 _sso_home: "{{ _sso_installed_in }}"
 _sso_enrolment: {name: "{{ inventory_hostname }}", address: "{{ sso_address }}", may_become_master: "{{ sso_may_become_master | bool }}"}
@@ -99,13 +101,41 @@ _sso_state_to_read:
   hashed: "{{ _sso_all_files | map(attribute='dest') | product(['', '.next']) | map('join') + [_sso_sealing_token] }}"
   listed: >-
     {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config] + _sso_rclone_programs
-       + _sso_directories | map(attribute='dest') }}
+       + (_sso_directories + [_sso_backups_parent]) | map(attribute='dest') }}
   accounts: ["{{ _sso_user }}", "{{ sso_operator }}"]
   pin_file: "{{ sso_sealing_pin_file | default('', true) }}"
   fingerprints:
     start: {command: "{{ _sso_fingerprint_at_start }}", stamp: "{{ _sso_stamp_of_start }}"}
     reload: {command: "{{ _sso_fingerprint_at_reload }}", stamp: "{{ _sso_stamp_of_reload }}"}
 _sso_platform: "{{ __sso_state.host.platform }}"
+_sso_own_ports: >-
+  {{ {'address': sso_address | string if 'sso_servers' in group_names else '', 'port': sso_port | int, 'topology': sso_topology | string,
+      'engine': sso_database_engine | string, 'database_host': _sso_database_host | string if 'sso_servers' in group_names else '',
+      'database_port': sso_database_port | int} if sso_check_ports | bool else {} }}
+_sso_tests_ports: false
+_sso_selinux_module: "{{ lookup('ansible.builtin.file', 'holdfast.cil') }}"
+
+# What each host records in _sso_checked about _sso_found_host, and what follows from the records of all hosts.
+_sso_host_check:
+  errors: >-
+    {{ _sso_found_host.platform | holdfast.sso.platform_errors(
+         name=inventory_hostname, group_names=group_names, installs_prometheus=sso_monitoring_install | default(true) | bool,
+         lacks_rclone=_sso_needs_rclone and not _sso_rclone_programs | intersect(_sso_found_host.files | default({})),
+         postgresql_versions=_sso_found_host.postgresql | default([]) | map(attribute='version')
+                             if 'sso_database' in group_names and sso_database_engine == 'postgresql' else []) }}
+  warnings: >-
+    {{ _sso_found_host.platform | holdfast.sso.platform_warnings(inventory_hostname, sso_manage_selinux is defined) if 'sso_servers' in group_names else [] }}
+  closed_ports: "{{ _sso_found_host.closed_ports | default([]) }}"
+  has_firewalld: "{{ _sso_found_host.platform.has_firewalld | default(false) }}"
+  opens_firewalld: "{{ _sso_found_host.platform.has_firewalld | default(false) and sso_firewalld_zone != '' }}"
+_sso_checks_by_host: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '_sso_checked') | map('default', {}))) }}"
+_sso_reachable_hosts: "{{ ansible_play_hosts }}"
+# The same in a play of only servers. A database cluster works although a member is down.
+_sso_running_servers: "{{ ansible_play_hosts }}"
+_sso_needed_hosts: "{{ _sso_running_servers + (groups['sso_database'] | default([]) if sso_topology != 'database_cluster' else []) }}"
+_sso_firewalls_are_open: false
+_sso_closed_ports: "{{ _sso_checks_by_host | holdfast.sso.closed_ports(_sso_reachable_hosts, _sso_firewalls_are_open) }}"
+_sso_host_errors: "{{ _sso_checks_by_host.values() | map(attribute='errors', default=[]) | flatten + _sso_closed_ports.errors }}"
 
 # Servers that need a restart, in this order. Check mode writes nothing, so it also counts the files that it would write.
 _sso_outdated: "{{ ansible_play_batch | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"

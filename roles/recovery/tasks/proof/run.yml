@@ -17,11 +17,12 @@
     _sso_carried_seconds: "{{ (now().timestamp() - (_sso_carried_from | float)) | round(2) }}"
 
 - name: Restore the dump and open it with the backup
-  ansible.builtin.shell: >-
-    systemd-run --wait --pipe --quiet --collect --unit={{ _sso_proof_unit }}
+  # SELinux may not let systemd pass on an open file, so use a pipe. If cat fails, the proof refuses the incomplete input.
+  ansible.builtin.shell: >-  # noqa: risky-shell-pipe
+    cat {{ _sso_proof_input | ansible.builtin.quote }} | systemd-run --wait --pipe --quiet --collect --unit={{ _sso_proof_unit }}
     {{ _sso_proof_properties | map('regex_replace', '^', '--property=') | map('ansible.builtin.quote') | join(' ') }}
     /usr/bin/python3 -I {{ _sso_scratch }}/sso-prove {{ _sso_proved_engine }} {{ _sso_prover }}
-    {{ _sso_opener }} {{ sso_drill_sample | int }} <{{ _sso_proof_input | ansible.builtin.quote }}
+    {{ _sso_opener }} {{ sso_drill_sample | int }}
   register: __sso_proof_run
   changed_when: false
   failed_when: false  # the caller evaluates the result

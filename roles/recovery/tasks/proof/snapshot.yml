@@ -46,6 +46,7 @@
       ansible.builtin.shell: |
         set -eu
         ! command -v rclone || exit 0
+        command -v apt-get || { echo 'this host needs rclone for this place: install it, for example from EPEL' >&2; exit 1; }
         install --directory --owner=_apt {{ _sso_scratch }}/rclone {{ _sso_scratch }}/rclone/lists
         cd {{ _sso_scratch }}/rclone
         set -- --quiet=2 --option=Dir::State::Lists="$PWD/lists" --option=Dir::Cache::pkgcache= --option=Dir::Cache::srcpkgcache=

@@ -10,6 +10,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils import _database_plan as plan
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import parse_clusters
 
 MAIN = "17 main 5432 online postgres /var/lib/postgresql/17/main /var/log/postgresql/postgresql-17-main.log\n"
 OTHER = "15 sso  5433 down,recovery postgres /srv/sso /var/log/postgresql/postgresql-15-sso.log\n"
@@ -31,11 +32,12 @@ DATABASE = {"owner": "ssod", "encoding": "UTF8", "is_public": False}
     ],
 )
 def test_the_cluster_is_the_named_one_or_the_only_one(listing: str, label: str, chosen: tuple[str, ...] | None) -> None:
-    assert plan.choose_cluster(plan.parse_clusters(listing), label) == chosen
+    cluster = plan.choose_cluster(parse_clusters(listing), label)
+    assert (cluster[:4] if cluster else None) == chosen
 
 
 def test_the_refusal_names_the_clusters_to_choose_from() -> None:
-    assert "17/main, 15/sso. Set sso_database_cluster" in plan.cluster_choice_error(plan.parse_clusters(MAIN + OTHER))
+    assert "17/main, 15/sso. Set sso_database_cluster" in plan.cluster_choice_error(parse_clusters(MAIN + OTHER))
     assert "has no PostgreSQL cluster" in plan.cluster_choice_error([])
 
 

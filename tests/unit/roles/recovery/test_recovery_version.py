@@ -76,6 +76,7 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
         "gather_facts": False,
         "environment": {"PATH": f"{directory}:{os.environ['PATH']}"},
         "vars": {
+            "sso_distribution": "debian 12",
             "sso_recover_dump": str(directory / "database.dump"),
             "sso_recover_secret": str(directory / "secret.age"),
             "sso_backup_passphrase_file": str(directory / "passphrase"),

@@ -38,7 +38,7 @@ def test_current_build_can_read_the_configuration_after_each_step_of_a_switch(tm
     (tmp_path / "current").symlink_to(tmp_path / before)
     config.write_text(before)
     config.with_name("ssod.toml.next").write_text(after)
-    paths = {"_sso_home": tmp_path / after, "_sso_config": config, "_sso_ssoctl": "current/bin/ssoctl", "_sso_ssoctl_in_path": tmp_path / "ssoctl"}
+    paths = {"_sso_home": tmp_path / after, "_sso_config": config, "_sso_ssoctl": "current/bin/ssoctl", "_sso_ssoctl_links": [tmp_path / "ssoctl"]}
     run("switch.sh.j2", tmp_path, _sso_files=[{"dest": str(config)}], **paths)
     assert [(tmp_path / "current").resolve().name, config.read_text(), (tmp_path / "previous").resolve().name] == [after, after, before]
 

@@ -17,7 +17,7 @@ import pytest
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2"], "sso_database": ["db1"], "sso_servers": ["m1", "m2"]}
 FACTS = {"fqdn": "m.example.com"}
-HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root"}, "parts": []}
+HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root", "name": "Debian", "distribution": "debian 12", "os": {}}, "parts": []}
 ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 
 

@@ -40,6 +40,10 @@ def test_fence_agent_packages_include_the_programs_it_uses(agent: str, package: 
 
 def test_several_agents_share_their_packages() -> None:
     assert fencing.fence_packages(["fence_idrac", "fence_ipmilan", "fence_redfish"], 13) == ["fence-agents-ipmilan", "fence-agents-redfish", "ipmitool"]
+
+
+def test_packages_with_all_agents_replace_those_of_single_agents() -> None:
+    assert fencing.fence_packages(["fence_ipmilan", "fence_xvm"], bundles=["base", "extra"]) == ["base", "extra", "fence-virt", "ipmitool"]
     assert fencing.fence_packages([], 13) == []
 
 

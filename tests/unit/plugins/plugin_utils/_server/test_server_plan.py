@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import (
 )
 
 BUILD = "0.2.0+ab-py3.13"
-PLATFORM = {"python": "3.13", "architecture": "x86_64"}
+PLATFORM = {"python": "3.13", "architecture": "x86_64", "os": {"python_packages": []}, "pythons": ["3.9"]}
 WHEELHOUSES = {"3.13 x86_64": {"directory": BUILD, "sha256": "ab"}}
 CONFIG = {"dest": "/ssod.toml", "mode": "0640", "owner": "root", "group": "ssod", "read_by": "ssod"}
 ENROLMENT = {"name": "m1", "address": "m1:7443", "may_become_master": True}
@@ -48,6 +48,8 @@ def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.A
         (state(signed=False), ["enrol"]),
         (state(accounts={"ssod": [], "root": []}), ["identity"]),
         (state(unit=UNIT | {"is_enabled": False}), ["start"]),
+        (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}}), ["packages"]),
+        (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}, "pythons": ["3.9", "3.13"]}), []),
         # Runs that were interrupted: during the installation, and between the configuration and the restart.
         (state(builds={BUILD: ""}), ["venv", "migrate", "restart/outdated", "enrol"]),
         (state(unit=UNIT | {"stale": ["start"]}), ["migrate", "restart/outdated", "enrol"]),

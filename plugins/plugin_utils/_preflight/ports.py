@@ -1,0 +1,129 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides which ports of other hosts a host must reach, and names the closed ones. module_utils/_ports.py tests them."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups
+
+COROSYNC_PORT, QUORUM_DEVICE_PORT = 5405, 5403
+
+# Returns a variable of a host as text. It is empty if the host lacks the variable, and None if its value needs facts that were not read.
+Variable = t.Callable[[str, str], "str | None"]
+
+
+class Probe(t.TypedDict):
+    target: str  # the name in the inventory
+    host: str
+    port: int
+    protocol: str
+    service: str
+    is_required: bool
+
+
+@dataclasses.dataclass(frozen=True)
+class Source:
+    """The host that connects, with its own variables. The option `ports` of the module host_state describes them."""
+
+    name: str
+    groups: Groups
+    variable: Variable
+    address: str
+    port: int
+    topology: str
+    engine: str
+    database_host: str
+    database_port: int
+
+    def members(self, *groups: str) -> list[str]:
+        return list(dict.fromkeys(name for group in groups for name in self.groups.get(group, ())))
+
+    def host_of(self, target: str, variable: str = "ansible_host") -> str | None:
+        for name in (variable, "ansible_host"):
+            if (value := self.variable(target, name)) != "":
+                return value
+        return target
+
+    def server_address(self, target: str) -> str | None:
+        address = self.variable(target, "sso_address")
+        if address != "":
+            return address
+        host, port = self.host_of(target), self.variable(target, "sso_port")
+        return None if host is None or port is None else f"{host}:{port or self.port}"
+
+
+def plan_probes(source: Source) -> list[Probe]:
+    probes = [*_server_probes(source), *_database_probes(source), *_cluster_probes(source)]
+    return [each for each in probes if each["target"] != source.name and each["host"] and 0 < each["port"] < 2**16]
+
+
+def _probe(target: str, host: str | None, port: int, service: str, *, protocol: str = "tcp", is_required: bool = True) -> Probe:
+    return {"target": target, "host": (host or "").strip("[]"), "port": port, "protocol": protocol, "service": service, "is_required": is_required}
+
+
+def _split_address(address: str | None) -> tuple[str, int]:
+    """Another check refuses an address that is not HOST:PORT."""
+    host, _colon, port = (address or "").rpartition(":")
+    return (host.strip("[]"), int(port)) if port.isdecimal() else ("", 0)
+
+
+def _server_probes(source: Source) -> t.Iterator[Probe]:
+    """A server needs every server that may become master. Everything else only gives a warning, because a server works without it."""
+    servers, masters = source.members("sso_servers"), source.members("sso_master", "sso_standbys", "sso_cluster")
+    is_server = source.name in servers
+    # If a play sets sso_address, the inventory does not know the addresses of the other hosts.
+    if is_server and _split_address(source.server_address(source.name)) != _split_address(source.address):
+        return
+    for target in servers if source.name in masters + source.members("sso_monitoring") else masters if is_server else ():
+        yield _probe(target, *_split_address(source.server_address(target)), "ssod", is_required=is_server and target in masters)
+
+
+def _database_probes(source: Source) -> t.Iterator[Probe]:
+    databases = source.members("sso_database")
+    if source.engine != "postgresql":
+        return
+    if source.topology != "database_cluster":
+        if databases and source.name in source.members("sso_servers"):
+            yield _probe(databases[0], source.database_host, source.database_port, "PostgreSQL")
+    # The floating address does not exist yet, and each member may get it.
+    elif source.name in databases:
+        yield from (_probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL") for each in databases)
+    elif source.name in source.members("sso_servers"):
+        yield from (_probe(each, source.host_of(each), source.database_port, "PostgreSQL", is_required=False) for each in databases)
+
+
+def _cluster_probes(source: Source) -> t.Iterator[Probe]:
+    is_foreign = source.topology == "database_cluster" and source.engine == "external"
+    if source.name not in source.members("sso_cluster") or is_foreign:
+        return
+    for target in source.members("sso_cluster"):
+        yield _probe(target, source.host_of(target, "sso_cluster_link_address"), COROSYNC_PORT, "Corosync", protocol="udp")
+    for target in source.members("sso_quorum_device"):
+        yield _probe(target, source.host_of(target, "sso_cluster_link_address"), QUORUM_DEVICE_PORT, "the quorum device")
+
+
+def closed_ports(checks: t.Mapping[str, t.Mapping[str, t.Any]], reachable: t.Sequence[str], firewalls_are_open: bool = False) -> dict[str, list[str]]:
+    """The filter closed_ports. plugins/filter/closed_ports.yml describes it."""
+    sources: dict[tuple[str, bool], list[str]] = {}
+    for name, check in sorted(checks.items()):
+        for closed in check.get("closed_ports", ()):
+            target = checks.get(closed["target"], {})
+            if closed["target"] in reachable and (firewalls_are_open or not target.get("opens_firewalld")):
+                sources.setdefault((_describe_port(closed, target.get("has_firewalld", False)), closed["is_required"]), []).append(name)
+    sentences = [(f"{', '.join(names)} cannot reach {text}", is_required) for (text, is_required), names in sources.items()]
+    return {
+        "errors": [f"{text}. If this test is wrong, set sso_check_ports to false" for text, is_required in sentences if is_required],
+        "warnings": [text for text, is_required in sentences if not is_required],
+    }
+
+
+def _describe_port(closed: t.Mapping[str, t.Any], has_firewalld: bool) -> str:
+    hint = f". {closed['target']} runs firewalld: name the zone of the other hosts in sso_firewalld_zone" if has_firewalld else ""
+    return f"port {closed['port']}/{closed['protocol']} of {closed['target']} ({closed['host']}): {closed['reason']}. Open it for {closed['service']}{hint}"
