@@ -39,12 +39,12 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that `scripts/test ci` does not run.
-        scenario: [acme, cluster, database_pair, hosts, interrupted, monitoring, restore, runner, servers, snapshots, store, upgrade]
+        scenario: [acme, cluster, database_pair, distributions, hosts, interrupted, monitoring, restore, runner, servers, snapshots, store, upgrade]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: mamba-org/setup-micromamba@v2  # it installs the S3 server
-        if: matrix.scenario == 'snapshots'
+      - uses: mamba-org/setup-micromamba@v2  # it installs the S3 server, and the programs of the stand-ins
+        if: matrix.scenario == 'snapshots' || matrix.scenario == 'distributions'
         with: {init-shell: none}
       - uses: ./.github/actions/test
         with:

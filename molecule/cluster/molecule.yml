@@ -1,13 +1,13 @@
 ---
 # Two members, a quorum device, a PostgreSQL host and a plain SSO server. All members run Debian 12 with Pacemaker 2.1. Ansible logs in as
-# an ordinary user, whose sudo asks for a different password on each host.
+# an ordinary user, whose sudo asks for a different password on each host. db1 calls itself Ubuntu.
 driver:
   redfish: true
 platforms:
   - {name: c1, release: bookworm, layers: [pacemaker, ssod], groups: [sso_cluster], disk: 2048, user: admin, password: "€ of c1"}
   - {name: c2, release: bookworm, layers: [pacemaker, ssod], groups: [sso_cluster], disk: 2048, user: admin, password: "€ of c2"}
   - {name: q1, release: bookworm, layers: [quorum], groups: [sso_quorum_device], user: admin, password: "€ of q1"}
-  - {name: db1, release: bookworm, layers: [postgresql], groups: [sso_database], user: admin, password: "€ of db1"}
+  - {name: db1, release: bookworm, layers: [postgresql, ubuntu], groups: [sso_database], user: admin, password: "€ of db1"}
   - {name: s1, release: trixie, layers: [ssod], groups: [sso_servers], user: admin, password: "€ of s1"}
 ansible:
   executor:

@@ -1,0 +1,70 @@
+"""The first play refuses distributions and closed ports for all hosts, before it changes any."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+from support.environment import Environment
+
+pytestmark = pytest.mark.order(-2)
+HEADING = "refused, and nothing was changed"
+
+
+@contextmanager
+def changed(env: Environment, host: str, change: str, undo: str) -> Iterator[None]:
+    env.ssh(host, change)
+    try:
+        yield
+    finally:
+        env.ssh(host, undo)
+
+
+def test_every_host_that_cannot_run_its_roles_is_named_at_once(env: Environment) -> None:
+    """r1 has the Python of an old distribution, which cannot run any module."""
+    inventory = env.state / "unfit.json"
+    groups = {"sso_servers": {"r1": {"ansible_python_interpreter": "/bin/false"}}, "sso_monitoring": {"db1": {}}, "sso_quorum_device": {"s2": {}}}
+    inventory.write_text(json.dumps({name: {"hosts": hosts} for name, hosts in groups.items()}))
+    old = "printf 'ID=rocky\\nVERSION_ID=8.10\\nPRETTY_NAME=\"Rocky Linux 8.10\"\\n' >/run/old && mount --bind /run/old /usr/lib/os-release"
+    with changed(env, "r1", old, "umount /usr/lib/os-release"), env.using(inventories=[inventory, *env.inventories]):
+        run = env.run_failing_playbook("site")
+    reasons = [
+        "r1 runs Rocky Linux 8.10: use Debian 12 or 13",
+        "which has no package of Prometheus: run your own there and set sso_monitoring_install to false",
+        "s2 runs AlmaLinux 10.0 (stand-in) and is in group sso_quorum_device",
+    ]
+    assert [each for each in [HEADING, *reasons] if each not in run.text] == []
+    assert run.changed == 0
+
+
+def test_a_port_that_firewalld_closes_is_named_and_then_opened(env: Environment) -> None:
+    env.ssh("m1", "firewall-cmd --permanent --remove-service=holdfast-ssod && firewall-cmd --reload && firewall-cmd --add-port=9999/tcp")
+    refusal = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=")
+    assert f"m2 cannot reach port 7443/tcp of m1 ({env.address('m1')}): a firewall rejects it" in refusal.text
+    assert "m1 runs firewalld: name the zone of the other hosts in sso_firewalld_zone" in refusal.text
+    in_wrong_zone = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=internal")
+    assert "m2 cannot reach port 7443/tcp of m1" in in_wrong_zone.text
+    assert env.run_playbook("site").changes == ["holdfast.sso.server : Open the port of ssod in firewalld on m1"]
+    assert "9999/tcp" in env.ssh("m1", "firewall-cmd --list-ports"), "a rule of somebody else was lost"
+
+
+def test_a_port_is_closed_if_packets_are_dropped_or_rejected_like_those_for_a_port_without_a_listener(env: Environment) -> None:
+    def rule(source: str, action: str) -> str:
+        return f"ip saddr {env.address(source)} tcp dport 5432 ct state new {action};"
+
+    table = f"table inet test {{ chain input {{ type filter hook input priority -10; {rule('m1', 'drop')} {rule('m2', 'reject')} }}; }}"
+    with changed(env, "db1", f"nft '{table}'", "nft delete table inet test"):
+        run = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=")
+    port = f"cannot reach port 5432/tcp of db1 ({env.address('db1')})"
+    assert [each for each in (HEADING, f"m1 {port}: nothing answers", f"m2 {port}: a firewall rejects it") if each not in run.text] == []
+
+
+def test_a_postgresql_whose_data_has_vanished_is_not_initialized_again(env: Environment) -> None:
+    """As if its volume were not mounted."""
+    data = "/var/lib/pgsql/data"
+    with changed(env, "db1", f"systemctl stop postgresql && mount -t tmpfs none {data}", f"umount {data} && systemctl start postgresql"):
+        run = env.run_failing_playbook("site")
+    assert (HEADING in run.text, "recover" in run.text, run.changed) == (True, True, 0)
+    env.wait_until_healthy()
