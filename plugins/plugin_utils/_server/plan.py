@@ -63,8 +63,8 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
     is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
     # All servers refuse a removed server until it has a new key. Check mode makes no key.
     was_removed = (wanted.state.get("server") or {}).get("sentence", "").startswith("REMOVED")
-    is_predicting = wanted.check_mode and (not is_installed or was_removed)
     is_new = host["rights_check"] == "new"
+    is_predicting = wanted.check_mode and (not is_installed or is_new or was_removed)
     directories = [each for each in wanted.directories if not _has_permissions(host, each)]
     if wanted.check_mode and wanted.user not in host["accounts"]:
         directories = [each for each in directories if each["owner"] != wanted.user]  # Ansible would warn of the missing user

@@ -61,6 +61,11 @@ def test_only_steps_with_work_are_planned(found: dict[str, t.Any], steps: list[s
     assert installation["steps"] + plan["steps"] == steps
 
 
+def test_check_mode_stops_on_a_host_that_has_ssod_but_no_configuration() -> None:
+    """An interrupted run leaves such a host. No command of ssod could run there."""
+    assert install_plan(Installation(state(rights_check="new"), WHEELHOUSES, "ssod", "root", "sso-admins", check_mode=True))["is_predicting"]
+
+
 def test_changed_configuration_is_written_and_needs_a_restart() -> None:
     plan = plans(state(), "other text")[1]
     assert (plan["files"], plan["changed"], "restart/outdated" in plan["steps"]) == ([CONFIG], True, True)
