@@ -1,7 +1,7 @@
 # What each part of scripts/test runs. scripts/test sources this file, and runs each part in a subshell.
 # shellcheck shell=bash
 
-QUICK_PACKAGES=(python3 python3-venv git postgresql age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus
+QUICK_PACKAGES=(python3 python3-venv git postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus
   prometheus-alertmanager)
 OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2fsprogs nghttp2-client shellcheck
   default-jre-headless bubblewrap)

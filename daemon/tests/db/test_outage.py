@@ -5,14 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 
-import psycopg
 import pytest
 from databases import create_schema
 from postgres import Postgres
 from sqlalchemy import text
 from waiting import report_seconds
 
-from ssod.db.database import Database, describe_database_error
+from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.servers import ServerRepository
@@ -68,17 +67,9 @@ def test_unfinished_transaction_is_lost_with_the_database(postgres: Postgres, da
 
 
 def test_error_names_every_host_that_failed() -> None:
-    """The driver's first line is only about the last host."""
     database = Database(create_database_engine("postgresql+psycopg://ssod@/sso?host=/nowhere/db1,/nowhere/db2"))
     with pytest.raises(DatabaseUnavailable, match=r"/nowhere/db1.*/nowhere/db2"):
         database.read_schema_version()
-
-
-def test_error_is_about_the_primary_and_not_about_a_working_standby() -> None:
-    full, standby = "FATAL:  sorry, too many clients already", "server is in hot standby mode"
-    hosts = f"- host: 'db1', port: None, hostaddr: None: {full}\n- host: 'db2', port: None, hostaddr: None: {standby}"
-    error = psycopg.OperationalError(f"{standby}\nMultiple connection attempts failed. All failures were:\n{hosts}")
-    assert describe_database_error(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
 
 
 def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) -> None:

@@ -131,7 +131,7 @@ def replace_pg_hba(postgres: Postgres, rule: str) -> None:
     postgres.start()
 
 
-def test_wrong_password_is_named_and_needs_a_restart(fleet: FleetFactory) -> None:
+def test_wrong_password_is_named_and_needs_no_restart(fleet: FleetFactory) -> None:
     """A standby that was restarted has its keyring, but cannot decrypt, because it has not read the applications."""
     with running_postgres() as postgres:
         url = postgres.url()
@@ -144,8 +144,10 @@ def test_wrong_password_is_named_and_needs_a_restart(fleet: FleetFactory) -> Non
         m2.start()
         wait_for(lambda: m2.status()["key_id"], "m2 has opened its sealed copy")
         for refusal in (m2.refused("POST", "/v1/selftest", {}), m2.refused("GET", "/v1/servers")):
-            assert refusal["next"].endswith("database.password_file names, then restart ssod")
+            assert refusal["next"].endswith("database.password_file names; this server then recovers by itself")
             assert "decryption continues" not in refusal["detail"]
+        (m2.root / "password").write_text("right")
+        wait_for(lambda: m2.call("GET", "/v1/servers")[0] == 200, "m2 logs in")
 
 
 def test_database_that_refuses_an_expired_certificate_is_not_called_lost(authority: Authority, tmp_path: Path) -> None:

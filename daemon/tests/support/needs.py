@@ -30,6 +30,7 @@ PACKAGES = {
     "logrotate": "logrotate",
     "mkfs.ext4": "e2fsprogs",
     "openssl": "openssl",
+    "pgbouncer": "pgbouncer",
     "postgres": "postgresql",
     "prometheus-alertmanager": "prometheus-alertmanager",
     "promtool": "prometheus",

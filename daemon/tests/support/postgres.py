@@ -177,6 +177,12 @@ class Postgres:
         """Make the standby the primary."""
         self._run("pg_ctl", "promote", "-D", str(self._data), "-t", "60")
 
+    def demote(self) -> None:
+        """Restart the primary as a standby."""
+        self.stop()
+        (self._data / "standby.signal").touch()
+        self.start()
+
     def remove(self) -> None:
         self.stop()
         shutil.rmtree(self.directory)
@@ -234,9 +240,9 @@ class Postgres:
 
 
 @contextmanager
-def running_postgres() -> Iterator[Postgres]:
+def running_postgres(tls: Authority | None = None, *, of: Postgres | None = None) -> Iterator[Postgres]:
     """A running PostgreSQL server. Everything is removed afterwards."""
-    cluster = Postgres()
+    cluster = Postgres(tls, of=of)
     try:
         cluster.start()
         yield cluster

@@ -23,6 +23,7 @@ from ssod.db.changes import (
     encode_change_origin,
 )
 from ssod.db.database import Database, describe_database_error
+from ssod.db.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
 from ssod.db.search_path import PG_SCHEMA_INFO_KEY
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
 
@@ -60,7 +61,7 @@ def open_change_listener(database: Database) -> ChangeListener:
     """Begin to receive changes. After this function has returned, no change is missed. Raises DatabaseUnavailable."""
     try:
         return PostgresChangeListener(database) if database.dialect_name == "postgresql" else SqliteChangeListener(database)
-    except (SQLAlchemyError, _driver_error_class(database), sqlite3.Error) as error:
+    except (SQLAlchemyError, SharedSession, _driver_error_class(database), sqlite3.Error) as error:
         raise DatabaseUnavailable(f"cannot listen for changes in the SSO database: {describe_database_error(error)}") from None
 
 
@@ -76,9 +77,12 @@ class PostgresChangeListener:
         connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
         self._schema: str = pooled.info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
+        is_behind_pooler = pooled.info[IS_POOLED_INFO_KEY]
         pooled.detach()
         try:
             connection.autocommit = True
+            if is_behind_pooler:
+                require_notifications(connection, database.engine)
             connection.execute(f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}")
         except BaseException:
             connection.close()

@@ -21,19 +21,20 @@ from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 
 
 def describe_database_error(error: Exception) -> str:
-    """The first line of the driver's message, without the SQL statement. If the driver has tried several hosts, return one line for
-    each host, but leave out standbys.
-    """
+    """The first line of the driver's message, without the SQL statement."""
     cause = error.orig if isinstance(error, DBAPIError) else error
-    lines = str(cause).strip().splitlines()
-    # With several hosts, the first line is only about the last one, which may be a standby without a problem.
-    hosts = [line.removeprefix("- ") for line in lines if line.startswith("- host: ") and "standby mode" not in line]
-    return "; ".join(hosts or lines[:1]) or type(cause).__name__
+    return str(cause).strip().partition("\n")[0] or type(cause).__name__
 
 
+_WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
 # What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
 # connection could be made, there is no SQLSTATE.
 _DATABASE_ERROR_ADVICE = {
+    "password authentication failed": _WRONG_DB_PASSWORD_ADVICE,
+    "SASL authentication failed": _WRONG_DB_PASSWORD_ADVICE,
+    "no password supplied": _WRONG_DB_PASSWORD_ADVICE,
+    "database.password_file:": f"{_WRONG_DB_PASSWORD_ADVICE}, and let the group ssod read it",
+    "sslrootcert=system:": "install the package ca-certificates, or name the file of the database's CA in sslrootcert",
     "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
     "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
     "search_path": "create the schema, or correct the search_path (docs/reference/configuration.md)",
@@ -41,6 +42,7 @@ _DATABASE_ERROR_ADVICE = {
     "53100": "free space on the disk of the database",
     "pooler shares its sessions": "correct pgbouncer.ini",
     "unsupported startup parameter": "set ignore_startup_parameters = options in pgbouncer.ini",
+    "no answer to the first query": "if a pooler is in front of PostgreSQL, check that PostgreSQL runs, and that the pool is not full",
     "too many c": "let the database accept more connections (docs/operations/scaling.md)",
     "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
     "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
@@ -56,17 +58,13 @@ _DATABASE_ERROR_ADVICE = {
     "permission denied for database": "grant the role CONNECT on the database",
     "is not currently accepting connections": "set ALLOW_CONNECTIONS true for the database",
     "does not exist": "create or restore what is missing, or correct the URL (docs/runbooks/database-lost.md)",
-    "could not translate host name": "repair the DNS, or correct the host name in the URL",
+    "failed to resolve host": "repair the DNS, or correct the host name in the URL",
     "database or disk is full": "free space on the disk of the database",
     "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
     "readonly database": "let the user of ssod write to the SQLite file and its directory",
 }
-# The same for errors that can last until ssod is restarted, because it reads the password and opens a SQLite file only once.
-_WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
+# The same for errors that can last until ssod is restarted, because it opens a SQLite file only once.
 _DB_ERROR_ADVICE_WITH_RESTART = {
-    "password authentication failed": _WRONG_DB_PASSWORD_ADVICE,
-    "SASL authentication failed": _WRONG_DB_PASSWORD_ADVICE,
-    "no password supplied": _WRONG_DB_PASSWORD_ADVICE,
     "deleted or replaced while in use": "put the right SQLite file in its place",
     "file is not a database": "restore the SQLite file (docs/operations/recovery.md)",
     "disk image is malformed": "restore the SQLite file (docs/operations/recovery.md)",

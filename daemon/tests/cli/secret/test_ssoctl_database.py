@@ -73,14 +73,6 @@ def test_migrate_refuses_an_invalid_password_file(
     assert "canary" not in result.err
 
 
-@pytest.mark.parametrize("saved", ["Zoë 7", "Zoë 7\r\n", "\n\nZoë 7\n\n"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_database_password_does_not_depend_on_encoding_or_line_ends(tmp_path: Path, saved: str, encoding: str) -> None:
-    (tmp_path / "password").write_bytes(saved.encode(encoding))
-    engine = create_database_engine("postgresql+psycopg://ssod@/sso", str(tmp_path / "password"))
-    assert engine.url.password == "Zoë 7"
-
-
 def test_at_sign_in_a_parameter_of_the_url_does_not_change_the_host() -> None:
     """Errors name the host, so no part of the passphrase may be parsed as the host."""
     url = create_database_engine("postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&sslpassword=can@ry").url
