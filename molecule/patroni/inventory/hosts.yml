@@ -1,0 +1,3 @@
+---
+# The hosts are in the inventory of the test hosts. This file exists only so that Ansible loads group_vars/ beside it.
+all: {}

@@ -1,0 +1,120 @@
+"""Patroni changes the primary. No decryption fails, and the servers soon encrypt again."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+from support.environment import Environment
+from support.patroni import PORTS, Patroni
+from support.probes import APPLICATION, Probes, Recording, Requests, count_lost_values
+from support.report import FAULT_RUNS, Report
+from support.runbooks import runbook
+from support.waiting import wait_for
+
+TARGET_SECONDS = 10  # from the new primary to the end of the last pause in encryption
+CONFIG = f"/v1/applications/{APPLICATION}/config/lost"
+
+pytestmark = pytest.mark.parametrize("_run", range(FAULT_RUNS))
+
+
+@pytest.fixture(scope="module", params=PORTS)
+def route(request: pytest.FixtureRequest, patroni: Patroni, probes: Probes) -> str:
+    patroni.use_route(request.param)
+    probes.wait_for_encryption()
+    return str(request.param)
+
+
+def wait_for_writes(env: Environment) -> None:
+    """A server may still encrypt although it has not found the new primary. So wait until each one has written to it."""
+    for host in env.servers:
+        path, body = f"/v1/applications/{APPLICATION}/config/at-{time.time_ns()}", {"properties": {"password": host}}
+        wait_for(lambda host=host, path=path, body=body: env.request(host, "PUT", path, body)[0] == 200, f"{host} writes")
+
+
+def judge(name: str, env: Environment, recording: Recording, report: Report, since: float) -> Requests:
+    """Report how long after `since` the servers encrypted again, and check what must hold in every fault."""
+    wait_for_writes(env)
+    env.wait_until_healthy()
+    requests = recording.read()
+    seconds = max(requests.seconds_until_encrypting(host, since) for host in env.servers)
+    encryptions = Requests({host: [line for line in lines if line["op"] == "encrypt"] for host, lines in requests.lines.items()})
+    figures = {
+        "encrypts_again_seconds": round(seconds, 2),
+        "longest_pause_seconds": round(max(requests.longest_pause(host, recording.began) for host in env.servers), 2),
+        "decrypts": requests.count("decrypt"),
+        "failed_decrypts": len(requests.failed("decrypt")),
+        "unreadable_ciphertexts": count_lost_values(env, encryptions, "s1"),
+    }
+    report.add_fault(name, figures)
+    assert requests.failed("decrypt") == []
+    assert figures["unreadable_ciphertexts"] == 0
+    assert requests.max_concurrent_masters() <= 1
+    report.check_duration(name, seconds, TARGET_SECONDS)
+    return requests
+
+
+def test_switchover_loses_nothing(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
+    recording = probes.record()
+    requests = judge(f"switchover_{route}", env, recording, report, patroni.switch_over())
+    assert count_lost_values(env, requests, "s1") == 0
+    patroni.restore()
+
+
+def test_primary_loses_its_power(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
+    recording = probes.record()
+    judge(f"power_cut_{route}", env, recording, report, patroni.cut_power())
+    patroni.restore()
+
+
+def test_lost_value_is_refused_until_the_repair(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
+    env.api("s1", "PUT", CONFIG, {"properties": {"password": "old"}})
+    recording = probes.record()
+    patroni.stop_replication()
+    env.api("s1", "PUT", CONFIG, {"properties": {"password": "lost"}})
+    judge(f"lost_values_{route}", env, recording, report, patroni.cut_power())
+    status, problem = env.request("s1", "GET", f"{CONFIG}?reveal=true", user="probe")
+    assert (status, problem.get("type", "").rpartition(":")[2]) == (409, "row-not-trusted"), problem
+    env.ssh(env.master(), "ssoctl database repair")
+    wait_for(lambda: env.request("s1", "GET", f"{CONFIG}?reveal=true", user="probe")[0] == 200, "s1 accepts the older value")
+    assert env.api("s1", "GET", f"{CONFIG}?reveal=true", user="probe")["properties"] == {"password": "old"}
+    patroni.restore()
+
+
+@pytest.mark.parametrize("route", ["pgbouncer"], indirect=True)
+def test_lost_change_of_master_is_repaired_by_a_takeover(
+    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
+) -> None:
+    standby = env.master_and_standby()[1]
+    recording = probes.record()
+    patroni.stop_replication()
+    env.run_playbook("promote_master", "-e", f"sso_new_master={standby}")
+    lost_epoch = env.server(standby)["epoch"]
+    promoted = patroni.cut_power()
+    assert int(env.sql(patroni.replica, "SELECT epoch FROM holdfast.environment")) != lost_epoch
+    wait_for(lambda: env.server("s1")["epoch"] > lost_epoch, "a standby has begun a new epoch")
+    judge(f"lost_change_of_master_{route}", env, recording, report, promoted)
+    patroni.restore()
+
+
+@pytest.mark.parametrize("route", ["direct"], indirect=True)
+def test_lost_rotation_stops_encryption_until_the_repair(
+    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
+) -> None:
+    """A person must repair this. So the time counts from the beginning of the repair."""
+    master = env.master_and_standby()[0]
+    recording = probes.record()
+    patroni.stop_replication()
+    env.run_playbook("rotate_secret")
+    probes.wait_for_encryption()
+    key_id = env.server(master)["key_id"]
+    patroni.cut_power()
+    for host in env.servers:
+        wait_for(lambda host=host: (env.encryption_refusal(host) or {}).get("type", "").endswith(":database-rolled-back"), f"{host} refuses")
+        assert env.status(host)["rollback"]["lost"] == [f"the rotation to secret {key_id}"]
+    began = time.time()
+    with runbook("rolled-back", env, report) as book:
+        book.run(master)
+    judge(f"lost_rotation_{route}", env, recording, report, began)
+    assert {env.server(host)["key_id"] for host in env.servers} == {key_id}
+    patroni.restore()
