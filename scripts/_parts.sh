@@ -20,6 +20,9 @@ use() {
   PATH=$VENV/bin:$PATH
 }
 
+# For age, the daemon starts another Python process, which must find ssod without PYTHONPATH.
+need_ssod() { python -I -c 'import ssod' 2>/dev/null || step "install ssod for the tests" _install_ssod; }
+
 _install_ssod() { uv pip install -q --python "$VENV/bin/python" --no-deps -e daemon || pip install -q --no-deps -e daemon; }
 
 # part NAME: run it.
@@ -28,6 +31,7 @@ part() {
     quick-*) _pytest "$1" -m "not slow" ;;
     slow-*) _pytest "$1" -m slow ;;
     unit-*) _pytest "$1" ;;
+    python-*) _python "${1#python-}" ;;
     molecule-*) _molecule "${1#molecule-}" ;;
     *) "_$1" ;;
   esac
@@ -37,6 +41,15 @@ part() {
 _pytest() {
   [ "${1#*-}" = collection ] || cd daemon || return
   python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
+}
+
+# _python VERSION: run the daemon's quick tests with a Python that Debian does not have.
+_python() {
+  local prefix=$PROJECT/.cache/python-$1
+  [ -x "$prefix/bin/python" ] || step "install Python $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "python=$1"
+  use "$1 $prefix/bin/python"
+  need_ssod
+  _pytest "python$1-daemon" -m "not slow"
 }
 
 _ruff() { ruff check; }
