@@ -120,9 +120,9 @@ def test_check_health_reports_unknown_for_an_unexpected_answer(fake: FakeSsod, s
 
 def test_check_health_reports_unknown_if_it_crashes(capsys: pytest.CaptureFixture[str]) -> None:
     """The first line names the error. The traceback goes to standard error."""
-    assert run_as_nagios_plugin(lambda: 1 // 0) == 3
+    assert run_as_nagios_plugin(lambda: int(1 / 0)) == 3
     expected = capsys.readouterr()
-    assert expected.out == "SSO UNKNOWN - ssoctl failed: ZeroDivisionError: integer division or modulo by zero\n"
+    assert expected.out == "SSO UNKNOWN - ssoctl failed: ZeroDivisionError: division by zero\n"
     assert "Traceback" in expected.err
 
 
