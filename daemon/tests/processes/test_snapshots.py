@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 import signal
 import sqlite3
 import subprocess
@@ -13,6 +14,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
+import pyrage
 import pytest
 import zstandard
 from needs import find_program
@@ -20,7 +22,7 @@ from pki import Authority
 from servers import IDENTITY, Fleet, Server, back_up
 from snapshot_fixtures import create, place, places_of, private_file, set_password, ssoctl, unpack, wait_until_saved, with_snapshots
 from sqlalchemy import create_engine, select
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
@@ -237,6 +239,25 @@ def test_nothing_counts_as_saved_while_a_server_cannot_know_it(fleet: FleetFacto
     wait_until_saved(plain, "server m1")
     (tmp_path / "sso.db").rename(tmp_path / "away")
     assert is_unsaved()
+
+
+@pytest.mark.slow
+def test_key_that_is_replaced_while_a_snapshot_begins_gets_its_own_snapshot(fleet: FleetFactory) -> None:
+    """The old passphrase may be lost. A pipe with the old key holds the snapshot up until the master has noticed the new key."""
+    master = fleet("m1", prepare=with_snapshots())["m1"]
+    create(master)
+    key_file, pipe = master.root / "snapshot-key.json", master.root / "pipe"
+    new_key = key_file.read_text()
+    os.mkfifo(pipe)
+    pipe.rename(key_file)
+    with key_file.open("w") as old_key:  # this returns when a snapshot reads it
+        private_file(master.root / "new", new_key).rename(key_file)
+        master.ok("PUT", "/v1/servers/m2", {"address": "127.0.0.1:1", "may_become_master": True})
+        wait_for(lambda: "server m2" in places_of(master), "the master has looked for changes again")
+        old_key.write(new_key.replace(str(IDENTITY.to_public()), str(pyrage.x25519.Identity.generate().to_public())))
+    # After a snapshot, the master pauses for nine times as long as it took.
+    wait_for(lambda: places_of(master)["server m1"]["unsaved_seconds"] is None, "the new key is saved", 10 * LIMIT)
+    unpack(max((master.root / "snapshots").glob("*.snapshot")), master.root / "unpacked")
 
 
 def test_commands_say_where_to_run_them_and_what_is_missing(fleet: FleetFactory) -> None:

@@ -88,6 +88,8 @@ def test_environment_is_saved_while_a_standby_is_off(env: Environment, backups: 
 
 def test_drill_opens_a_sample_of_every_application(env: Environment, backups: Path, report: Report) -> None:
     use_installed_ssod(env, "db1")
+    # Until the last backup, shares opened the snapshots. A busy master takes minutes to make the next one by itself.
+    env.ssh(env.master(), "ssoctl snapshot create")
     drill = env.run_playbook("drill", "-vvv")
     result = json.loads(max(backups.glob("environment/drills/*.json")).read_text(encoding="utf-8"))
     report.seconds("drill", drill.seconds)

@@ -98,7 +98,7 @@ class SnapshotScheduler(ServiceBase):
         return newest is not None and (copier.lost_snapshot is newest or any(state.snapshot == newest.name for state in stored))
 
     def _is_due(self) -> bool:
-        is_urgent = self._newest is None or self._last_urgent_change > self._newest.began
+        is_urgent = self._last_run is None or self._last_urgent_change > self._last_run.started
         due = next_snapshot_time(self._last_run, self._changed_at, self._settings.interval, is_urgent=is_urgent)
         return (self._making is None or self._making.done()) and self._node.clock.monotonic() >= max(due, self._backoff.retry_at)
 
@@ -139,7 +139,8 @@ class SnapshotScheduler(ServiceBase):
         self._update_copiers()  # they must know the changes before this snapshot, because their copy may fail
         self._backoff.reset()
         self._newest, self._last_run = made, LastRun(started, self._node.clock.monotonic() - started)
-        self._changed_at = made.began if self._last_change > made.began else None
+        # The worker reads the key for snapshots and gets the keyring before it begins. A change of these is urgent.
+        self._changed_at = made.began if self._last_change > made.began or self._last_urgent_change > started else None
         self._update_copiers()
         return made
 
