@@ -1,6 +1,6 @@
 ---
 title: holdfast.sso
-changelog_filename_template: ../CHANGELOG.rst
+changelog_filename_template: ../CHANGELOG.md
 changelog_filename_version_depth: 0
 changes_file: changelog.yaml
 changes_format: combined
@@ -9,7 +9,7 @@ mention_ancestor: true
 new_plugins_after_name: removed_features
 notesdir: fragments
 output_formats:
-  - rst
+  - md
 prelude_section_name: release_summary
 prelude_section_title: Release Summary
 sanitize_changelog: true

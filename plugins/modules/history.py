@@ -12,7 +12,7 @@ DOCUMENTATION = r"""
 ---
 module: history
 short_description: Roll back, undelete or destroy old versions
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:

@@ -12,7 +12,7 @@ DOCUMENTATION = r"""
 ---
 module: history_info
 short_description: Read who has changed what, and which versions are kept
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:

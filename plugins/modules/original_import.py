@@ -12,7 +12,7 @@ DOCUMENTATION = r"""
 ---
 module: original_import
 short_description: Import files of Enterprise Single Sign-On
-version_added: 0.2.0
+version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:

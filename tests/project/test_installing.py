@@ -16,7 +16,7 @@ PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
 # The files and folders that belong in the collection.
 PUBLISHED = (
-    *("CHANGELOG.rst", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
+    *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
     *("extensions", "meta", "playbooks", "plugins", "roles", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
 )
 # Files that our tools leave in a clone.
