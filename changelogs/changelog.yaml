@@ -1,567 +1,575 @@
+---
 ancestor: null
 releases:
   0.1.0:
     changes:
       bugfixes:
-      - cluster - fence one member at a time. After two members rebooted together,
-        one could be switched off while it fenced the other. The cluster then ran
-        nothing for almost two minutes.
-      - database_cluster - move the database's address even if Pacemaker changes its
-        plan while the primary moves. The address could stay on the old primary, and
-        encryption then stopped for about half a minute. Run ``site.yml`` to apply
-        the change.
-      - master_secret_backup - read a new backup back from the disk, not from the
-        page cache.
-      - monitoring - the alert ``SsoNoKeyring`` also fires for this server, and its
-        text names both causes.
-      - ssod - a server that has not reached the database since its start refuses
-        to decrypt. Its health, status and metrics now say so. Before, they said that
-        it could decrypt.
-      - ssod - check the master's keyring while the SSO database is lost too. A server
-        uses the canaries that it read last.
-      - ssod - refuse to issue a ticket while the master secret has no verified backup,
-        with the problem ``not-backed-up``.
-      - ssod - try to connect less often while the SSO database is lost. The attempts
-        of all servers slowed down a PostgreSQL that was recovering.
+        - cluster - fence one member at a time. After two members rebooted together,
+          one could be switched off while it fenced the other. The cluster then ran
+          nothing for almost two minutes.
+        - database_cluster - move the database's address even if Pacemaker changes
+          its plan while the primary moves. The address could stay on the old primary,
+          and encryption then stopped for about half a minute. Run ``site.yml`` to
+          apply the change.
+        - master_secret_backup - read a new backup back from the disk, not from the
+          page cache.
+        - monitoring - the alert ``SsoNoKeyring`` also fires for this server, and
+          its text names both causes.
+        - ssod - a server that has not reached the database since its start refuses
+          to decrypt. Its health, status and metrics now say so. Before, they said
+          that it could decrypt.
+        - ssod - check the master's keyring while the SSO database is lost too. A
+          server uses the canaries that it read last.
+        - ssod - refuse to issue a ticket while the master secret has no verified
+          backup, with the problem ``not-backed-up``.
+        - ssod - try to connect less often while the SSO database is lost. The attempts
+          of all servers slowed down a PostgreSQL that was recovering.
       major_changes:
-      - Audit log - every disclosure and every change is one line, chained to the
-        line before it. ``ssoctl audit verify`` finds changed and missing lines.
-      - Enterprise Single Sign-On - ``ssoctl original`` imports applications, configurations
-        and mappings from its files (docs/guide/coming-from-entsso.md).
-      - Existing programs - ``ssod`` answers a part of the OpenBao API (docs/guide/openbao-api.md).
-      - Lost masters - a standby takes over by itself, a cluster moves the master,
-        or you run promote_master.yml. All servers continue to decrypt meanwhile.
-      - Monitoring - a status page, metrics, alert rules with runbooks, a dashboard,
-        ``ssoctl check-health``, and events to a webhook or a program.
-      - Programs - read configurations and credentials from ``ssod`` through its HTTP
-        API, the Python client, systemd credentials, ``ssoctl exec``, or Ansible lookups
-        and modules. The kernel or a certificate identifies the caller, so no password
-        has to be stored. issue_certificate.yml issues such a certificate.
-      - Servers - add_server.yml and remove_server.yml change the environment without
-        a restart. A removed server is refused within a second. renew_certificates.yml
-        and rotate_ca.yml replace certificates while connections work. You can also
-        use certificates of your own CA.
-      - The master secret - it is never used before a verified backup of it exists.
-        Backups open with a passphrase, an age identity, or k of n shares. rotate_secret.yml
-        replaces the secret while programs work. backup_environment.yml, drill.yml
-        and recover.yml cover the loss of everything.
-      - site.yml - sets up one host, a master with standbys, or a Pacemaker cluster
-        on Debian 12 and 13. It also upgrades servers one by one, and goes one version
-        back. Hosts need no internet access (docs/operations/topologies.md, docs/operations/upgrade.md).
+        - Audit log - every disclosure and every change is one line, chained to the
+          line before it. ``ssoctl audit verify`` finds changed and missing lines.
+        - Enterprise Single Sign-On - ``ssoctl original`` imports applications, configurations
+          and mappings from its files (docs/guide/coming-from-entsso.md).
+        - Existing programs - ``ssod`` answers a part of the OpenBao API (docs/guide/openbao-api.md).
+        - Lost masters - a standby takes over by itself, a cluster moves the master,
+          or you run promote_master.yml. All servers continue to decrypt meanwhile.
+        - Monitoring - a status page, metrics, alert rules with runbooks, a dashboard,
+          ``ssoctl check-health``, and events to a webhook or a program.
+        - Programs - read configurations and credentials from ``ssod`` through its
+          HTTP API, the Python client, systemd credentials, ``ssoctl exec``, or Ansible
+          lookups and modules. The kernel or a certificate identifies the caller,
+          so no password has to be stored. issue_certificate.yml issues such a certificate.
+        - Servers - add_server.yml and remove_server.yml change the environment without
+          a restart. A removed server is refused within a second. renew_certificates.yml
+          and rotate_ca.yml replace certificates while connections work. You can also
+          use certificates of your own CA.
+        - The master secret - it is never used before a verified backup of it exists.
+          Backups open with a passphrase, an age identity, or k of n shares. rotate_secret.yml
+          replaces the secret while programs work. backup_environment.yml, drill.yml
+          and recover.yml cover the loss of everything.
+        - site.yml - sets up one host, a master with standbys, or a Pacemaker cluster
+          on Debian 12 and 13. It also upgrades servers one by one, and goes one version
+          back. Hosts need no internet access (docs/operations/topologies.md, docs/operations/upgrade.md).
       minor_changes:
-      - ssoctl - start in about half the time, by loading only the command that is
-        run.
+        - ssoctl - start in about half the time, by loading only the command that
+          is run.
       release_summary: The first release of Holdfast, a highly available master secret
         server for Linux. The collection provisions and operates an environment, and
         its daemon ``ssod`` encrypts and decrypts for the programs on every host.
       security_fixes:
-      - ssod - encrypt a backup again if age chose a low work factor for the passphrase
-        because the machine was busy. To check an existing backup, see ``docs/reference/formats.md``.
+        - ssod - encrypt a backup again if age chose a low work factor for the passphrase
+          because the machine was busy. To check an existing backup, see ``docs/reference/formats.md``.
     fragments:
-    - 0.1.0.yml
-    - backup-work-factor.yml
-    - database-address.yml
-    - fence-one-at-a-time.yml
-    - fewer-connection-attempts.yml
-    - health-without-database.yml
-    - promises-8-and-9.yml
-    - ssoctl-start.yml
+      - 0.1.0.yml
+      - backup-work-factor.yml
+      - database-address.yml
+      - fence-one-at-a-time.yml
+      - fewer-connection-attempts.yml
+      - health-without-database.yml
+      - promises-8-and-9.yml
+      - ssoctl-start.yml
     modules:
-    - description: Manage an affiliate application.
-      name: application
-      namespace: ''
-    - description: Manage a configuration of an application.
-      name: application_config
-      namespace: ''
-    - description: Read the configurations of an application.
-      name: application_config_info
-      namespace: ''
-    - description: Read affiliate applications.
-      name: application_info
-      namespace: ''
-    - description: Manage a credential mapping of an application.
-      name: credential_mapping
-      namespace: ''
-    - description: Read the credential mappings of an application.
-      name: credential_mapping_info
-      namespace: ''
-    - description: Generate or rotate the master secret.
-      name: master_secret
-      namespace: ''
-    - description: Keep a verified backup of the master secret in a file on the managed
-        host.
-      name: master_secret_backup
-      namespace: ''
-    - description: Make sure that servers have the current master secret.
-      name: master_secret_distribution
-      namespace: ''
-    - description: Read the key ids of the master secret and its backup.
-      name: master_secret_info
-      namespace: ''
-    - description: Restore the master secret from a backup file.
-      name: master_secret_restore
-      namespace: ''
-    - description: Make a server the master secret server, or step it down.
-      name: master_server
-      namespace: ''
-    - description: Read which server is the master secret server.
-      name: master_server_info
-      namespace: ''
-    - description: Import files of Enterprise Single Sign\-On.
-      name: original_import
-      namespace: ''
-    - description: Enrol or remove an SSO server.
-      name: server
-      namespace: ''
-    - description: Read the state of the SSO servers.
-      name: server_info
-      namespace: ''
-    - description: Manage the members of an environment\-wide role.
-      name: sso_role
-      namespace: ''
-    - description: Read the members of the environment\-wide roles.
-      name: sso_role_info
-      namespace: ''
-    - description: Give a systemd unit a stored value as a credential.
-      name: unit_credential
-      namespace: ''
-    - description: Read which values systemd units may read.
-      name: unit_credential_info
-      namespace: ''
+      - description: Manage an affiliate application.
+        name: application
+        namespace: ''
+      - description: Manage a configuration of an application.
+        name: application_config
+        namespace: ''
+      - description: Read the configurations of an application.
+        name: application_config_info
+        namespace: ''
+      - description: Read affiliate applications.
+        name: application_info
+        namespace: ''
+      - description: Manage a credential mapping of an application.
+        name: credential_mapping
+        namespace: ''
+      - description: Read the credential mappings of an application.
+        name: credential_mapping_info
+        namespace: ''
+      - description: Generate or rotate the master secret.
+        name: master_secret
+        namespace: ''
+      - description: Keep a verified backup of the master secret in a file on the
+          managed host.
+        name: master_secret_backup
+        namespace: ''
+      - description: Make sure that servers have the current master secret.
+        name: master_secret_distribution
+        namespace: ''
+      - description: Read the key ids of the master secret and its backup.
+        name: master_secret_info
+        namespace: ''
+      - description: Restore the master secret from a backup file.
+        name: master_secret_restore
+        namespace: ''
+      - description: Make a server the master secret server, or step it down.
+        name: master_server
+        namespace: ''
+      - description: Read which server is the master secret server.
+        name: master_server_info
+        namespace: ''
+      - description: Import files of Enterprise Single Sign\-On.
+        name: original_import
+        namespace: ''
+      - description: Enrol or remove an SSO server.
+        name: server
+        namespace: ''
+      - description: Read the state of the SSO servers.
+        name: server_info
+        namespace: ''
+      - description: Manage the members of an environment\-wide role.
+        name: sso_role
+        namespace: ''
+      - description: Read the members of the environment\-wide roles.
+        name: sso_role_info
+        namespace: ''
+      - description: Give a systemd unit a stored value as a credential.
+        name: unit_credential
+        namespace: ''
+      - description: Read which values systemd units may read.
+        name: unit_credential_info
+        namespace: ''
     plugins:
       lookup:
-      - description: Read a configuration of an application.
-        name: config
-        namespace: null
-      - description: Look up your own credentials in an application.
-        name: credential
-        namespace: null
+        - description: Read a configuration of an application.
+          name: config
+          namespace: null
+        - description: Look up your own credentials in an application.
+          name: credential
+          namespace: null
     release_date: '2026-12-26'
   0.2.0:
     changes:
       breaking_changes:
-      - pki role - ``sso_certificate_days`` no longer defaults to 397. Unless you
-        set it, certificates last as long as the CA, so an environment keeps working
-        if nobody runs a playbook. The next ``site.yml`` replaces the certificates
-        of the hosts, with the same keys and without a restart. Run ``event_listener.yml``
-        for an event listener, and ``issue_certificate.yml`` for each program. To
-        keep short certificates, set ``sso_certificate_days`` to 397.
-      - pki role - a certificate that is valid for longer than ``sso_certificate_days``
-        is replaced. ``sso_certificate_renew_days`` does not renew a certificate that
-        lasts as long as the CA.
-      - playbooks - a job of AWX, ansible-runner or a CI system no longer makes a
-        CA, a passphrase, a backup or a dump, unless ``sso_control_dir`` is on a mounted
-        volume. For a CA or a passphrase, it also needs a vault password. On a runner
-        that keeps its files, set the environment variable ``HOLDFAST_RUNNER=false``.
-      - site.yml, add_server.yml, recover.yml - refuse every other distribution before
-        a host is changed. If ``ssod`` already runs on one, name the most similar
-        platform in ``sso_distribution``, such as ``debian 13``.
-      - site.yml, add_server.yml, recover.yml - test the ports between the hosts,
-        and refuse to run if a needed one is closed. If the test is wrong for your
-        network, set ``sso_check_ports`` to false.
-      - ssod - a group that only the calling process has counts only if the system
-        unit of the process names it in ``Group=`` or ``SupplementaryGroups=``. Groups
-        from ``newgrp``, ``pam_group``, ``setpriv``, a setgid program or ``--group-add``
-        of a container grant nothing. Before you upgrade, add such users to the group
-        on the host, with ``usermod --append --groups GROUP USER``.
-      - ssod - the groups of a unit count only if ``dbus.service`` runs and ``/proc``
-        is mounted without ``hidepid=``. On other hosts, install ``dbus`` and remove
-        that option before you upgrade, or add the unit's user to the group.
+        - pki role - ``sso_certificate_days`` no longer defaults to 397. Unless you
+          set it, certificates last as long as the CA, so an environment keeps working
+          if nobody runs a playbook. The next ``site.yml`` replaces the certificates
+          of the hosts, with the same keys and without a restart. Run ``event_listener.yml``
+          for an event listener, and ``issue_certificate.yml`` for each program. To
+          keep short certificates, set ``sso_certificate_days`` to 397.
+        - pki role - a certificate that is valid for longer than ``sso_certificate_days``
+          is replaced. ``sso_certificate_renew_days`` does not renew a certificate
+          that lasts as long as the CA.
+        - playbooks - a job of AWX, ansible-runner or a CI system no longer makes
+          a CA, a passphrase, a backup or a dump, unless ``sso_control_dir`` is on
+          a mounted volume. For a CA or a passphrase, it also needs a vault password.
+          On a runner that keeps its files, set the environment variable ``HOLDFAST_RUNNER=false``.
+        - site.yml, add_server.yml, recover.yml - refuse every other distribution
+          before a host is changed. If ``ssod`` already runs on one, name the most
+          similar platform in ``sso_distribution``, such as ``debian 13``.
+        - site.yml, add_server.yml, recover.yml - test the ports between the hosts,
+          and refuse to run if a needed one is closed. If the test is wrong for your
+          network, set ``sso_check_ports`` to false.
+        - ssod - a group that only the calling process has counts only if the system
+          unit of the process names it in ``Group=`` or ``SupplementaryGroups=``.
+          Groups from ``newgrp``, ``pam_group``, ``setpriv``, a setgid program or
+          ``--group-add`` of a container grant nothing. Before you upgrade, add such
+          users to the group on the host, with ``usermod --append --groups GROUP USER``.
+        - ssod - the groups of a unit count only if ``dbus.service`` runs and ``/proc``
+          is mounted without ``hidepid=``. On other hosts, install ``dbus`` and remove
+          that option before you upgrade, or add the unit's user to the group.
       bugfixes:
-      - OpenBao API - answer each write with its own version, and make a new version
-        for every write with ``cas``.
-      - OpenBao API - refuse ``help``, ``metadata_cas`` and ``metadata_cas_required``
-        instead of ignoring them, and ``list`` or ``scan`` on a path that has no list.
-      - OpenBao API - report a wrong ``cas`` in the words that clients search for.
-      - OpenBao API - support ``after``, ``limit``, ``scan`` and ``partial_failure_response_code``,
-        so that a loop over the pages of a list ends.
-      - SECURITY.md - say that the administrator of a ``group`` or ``host_group``
-        application can join its users and read credentials without a ticket, that
-        an SSO administrator can read everything, and that a stolen disk has a TLS
-        key which gets the keyring.
-      - backup_environment.yml - never reload or restart PostgreSQL, and leave no
-        directory ``.part`` behind if the test of the backup cannot run.
-      - backup_environment.yml, recover.yml - do not warn about an inventory without
-        the group ``sso_database``.
-      - database - ``--check`` no longer fails if PostgreSQL is stopped.
-      - database - refuse a host that has the packages of PostgreSQL but no cluster,
-        instead of skipping it.
-      - docs - install the collection from a clone, with ``git+file://``. The pages
-        named a repository that does not belong to this project.
-      - docs/reference/api.md - names have at most 128 characters, not 256.
-      - drill.yml - do not warn if there has been no recovery yet.
-      - drill.yml - refuse ``--check`` with the reason, instead of failing in a template.
-      - history - version numbers do not start again after a deletion, so an outdated
-        ``if_version`` cannot overwrite a newer value.
-      - master role - do not warn that the directory for backups is missing in the
-        first run.
-      - master role - in check mode, do not announce a passphrase that was not made.
-      - monitoring - the texts of alerts and events no longer promise that every server
-        can decrypt, or advise a promotion in every topology.
-      - pki role - if the CA is in ``sso_control_dir``, leave a note in its default
-        folder. The playbooks of commit 37b3534 stop at the note. Without it, they
-        make a second CA and install it on all hosts.
-      - recover.yml - move the tables of a dump to the schema ``public``, and refuse
-        a dump with several environments.
-      - rotate_secret.yml - refuse if the file with the passphrase is lost, as the
-        other playbooks do. It made a new passphrase without being asked.
-      - server role - remove only the role's own directories from ``sso_wheelhouse``
-        and ``/opt/ssod``. Other directories there were deleted too.
-      - site.yml - install each build of ``ssod`` into its own directory. An upgrade
-        to another build with the same version overwrote the running installation,
-        and ``ssod`` could not restart until the upgrade was complete.
-      - ssoctl - ``config put``, ``mapping put``, ``mapping enable``, ``mapping disable``,
-        ``application users``, ``application enable`` and ``application disable``
-        do not fail because somebody else writes at the same time, unless you give
-        ``--if-version``.
-      - ssoctl - ``exec`` and ``config watch`` wait in the same way.
-      - ssoctl audit - tell a user without root why the log cannot be read, and exit
-        with code 3, instead of calling ``ssod.toml`` refused.
-      - ssoctl check-health - warn if no standby is fit, if no standby would take
-        over, if the master does not confirm its mastership, or if SSO is disabled.
-      - ssoctl config put --ask - store a value of several lines byte for byte. Refuse
-        binary input and an empty pipe. If you have piped an SSH key into it, store
-        the key again.
-      - ssoctl config put --ask, ssoctl mapping put --ask - refuse pasted text that
-        the terminal would cut.
-      - ssoctl database migrate - refuse a schema in which another program has a table
-        ``alembic_version``.
-      - ssoctl import - a role without members counts as unchanged, so a second import
-        reports no change.
-      - ssoctl import - an entry without values that exists with values is refused
-        as different, instead of causing an internal error.
-      - ssoctl import - refuse a file that begins with ``*`` without a traceback.
-      - ssoctl import, ssoctl mapping load - refuse YAML that would lose a ``!`` or
-        an unusual line break.
-      - ssoctl mapping load - accept CSV cells as long as a value, keep the end of
-        a quoted cell, and accept every character that JSON allows.
-      - ssoctl original import - accept an XML document as a value in an export of
-        the snap-in, and keep the line breaks of long values.
-      - ssoctl original import - keep all configurations of a running server, also
-        those with similar names and those beside settings of BTDF.
-      - ssoctl original import - refuse values that it used to cut, and never change
-        a value when it corrects the XML.
-      - ssoctl original import, original_import - refuse placeholders such as ``$(Password)``.
-        To store them, use ``--accept-placeholders`` or ``accept_placeholders``.
-      - ssoctl selftest - do not say that decryption goes on if the server cannot
-        decrypt.
-      - ssod - "not seen for" counts from the loss of the master, and not from its
-        last answer.
-      - ssod - a lost master, a replaced master and a server that has stopped asking
-        the master are no longer shown as attached.
-      - ssod - a reload opens the audit log again even if it refuses the configuration.
-        Before, lines went to the rotated file.
-      - ssod - a server that had been cut off from the database could stop confirming
-        its mastership for up to 20 s after it took over.
-      - ssod - a server whose state changes while it writes its report no longer leaves
-        the older state in the database.
-      - ssod - a slow or locked read of the list of servers no longer shows living
-        servers as ``SILENT``.
-      - ssod - after a boot, a unit with ``LoadCredential=`` waits for up to 45 s
-        until the server has the keyring and has reached the database. Before, the
-        unit failed at once. Add ``Restart=on-failure`` and ``RestartSec=5`` to such
-        units, for a database that takes longer.
-      - ssod - after a restore of the database, never encrypt with a retired secret,
-        and keep refusing revoked certificates. If the database has lost a rotation,
-        servers refuse to encrypt with ``database-rolled-back`` until it is repaired.
-      - ssod - do not overwrite a sealed copy that has other secrets, or that belongs
-        to another environment.
-      - ssod - each reload names the sections of ``ssod.toml`` that differ from those
-        in use, and so need a restart.
-      - ssod - ignore the change notifications of other environments in the same database,
-        and do not wait for their migrations.
-      - ssod - keep every master secret until it is pruned. A master with an older
-        keyring erased the newer secret on all servers. Now it gets the secret back
-        from them.
-      - ssod - recognize PgBouncer's transaction mode also if it resets each session,
-        or if all connections are opened at the same moment.
-      - ssod - the master can encrypt as soon as it has answered the verification
-        of the first backup, also if its disk is slow.
-      - ssod - the next step in refusals and on the status page fits the cause, such
-        as an expired certificate or a wrong database password, and the topology.
-        The page names ``crm_mon`` instead of ``pcs``.
-      - ssod - use only the schema that the ``search_path`` names. A second environment
-        in the same database worked in the tables of the first. Before you upgrade,
-        check that a ``search_path`` in ``sso_database_url`` names the schema that
-        has your tables. If it is unclear which tables are meant, ``ssod`` and ``ssoctl
-        database migrate`` refuse, and say what to set (docs/reference/configuration.md).
-      - ssod - with automatic takeovers, replace a master that cannot hand out the
-        keyring, for example because its certificate has expired or its address has
-        changed.
-      - ssod and ssoctl - find the new primary after a failover if each database host
-        has a PgBouncer. Before, they could refuse the new primary, or read from the
-        former one.
-      - ssod and ssoctl - trust the CAs of the host if the database's URL has ``sslrootcert=system``.
-      - ssod.client - after a timeout, ``Unreachable`` names the time limit. ``AsyncClient``
-        gave an empty reason.
+        - OpenBao API - answer each write with its own version, and make a new version
+          for every write with ``cas``.
+        - OpenBao API - refuse ``help``, ``metadata_cas`` and ``metadata_cas_required``
+          instead of ignoring them, and ``list`` or ``scan`` on a path that has no
+          list.
+        - OpenBao API - report a wrong ``cas`` in the words that clients search for.
+        - OpenBao API - support ``after``, ``limit``, ``scan`` and ``partial_failure_response_code``,
+          so that a loop over the pages of a list ends.
+        - SECURITY.md - say that the administrator of a ``group`` or ``host_group``
+          application can join its users and read credentials without a ticket, that
+          an SSO administrator can read everything, and that a stolen disk has a TLS
+          key which gets the keyring.
+        - backup_environment.yml - never reload or restart PostgreSQL, and leave no
+          directory ``.part`` behind if the test of the backup cannot run.
+        - backup_environment.yml, recover.yml - do not warn about an inventory without
+          the group ``sso_database``.
+        - database - ``--check`` no longer fails if PostgreSQL is stopped.
+        - database - refuse a host that has the packages of PostgreSQL but no cluster,
+          instead of skipping it.
+        - docs - install the collection from a clone, with ``git+file://``. The pages
+          named a repository that does not belong to this project.
+        - docs/reference/api.md - names have at most 128 characters, not 256.
+        - drill.yml - do not warn if there has been no recovery yet.
+        - drill.yml - refuse ``--check`` with the reason, instead of failing in a
+          template.
+        - history - version numbers do not start again after a deletion, so an outdated
+          ``if_version`` cannot overwrite a newer value.
+        - master role - do not warn that the directory for backups is missing in the
+          first run.
+        - master role - in check mode, do not announce a passphrase that was not made.
+        - monitoring - the texts of alerts and events no longer promise that every
+          server can decrypt, or advise a promotion in every topology.
+        - pki role - if the CA is in ``sso_control_dir``, leave a note in its default
+          folder. The playbooks of commit 37b3534 stop at the note. Without it, they
+          make a second CA and install it on all hosts.
+        - recover.yml - move the tables of a dump to the schema ``public``, and refuse
+          a dump with several environments.
+        - rotate_secret.yml - refuse if the file with the passphrase is lost, as the
+          other playbooks do. It made a new passphrase without being asked.
+        - server role - remove only the role's own directories from ``sso_wheelhouse``
+          and ``/opt/ssod``. Other directories there were deleted too.
+        - site.yml - install each build of ``ssod`` into its own directory. An upgrade
+          to another build with the same version overwrote the running installation,
+          and ``ssod`` could not restart until the upgrade was complete.
+        - ssoctl - ``config put``, ``mapping put``, ``mapping enable``, ``mapping
+          disable``, ``application users``, ``application enable`` and ``application
+          disable`` do not fail because somebody else writes at the same time, unless
+          you give ``--if-version``.
+        - ssoctl - ``exec`` and ``config watch`` wait in the same way.
+        - ssoctl audit - tell a user without root why the log cannot be read, and
+          exit with code 3, instead of calling ``ssod.toml`` refused.
+        - ssoctl check-health - warn if no standby is fit, if no standby would take
+          over, if the master does not confirm its mastership, or if SSO is disabled.
+        - ssoctl config put --ask - store a value of several lines byte for byte.
+          Refuse binary input and an empty pipe. If you have piped an SSH key into
+          it, store the key again.
+        - ssoctl config put --ask, ssoctl mapping put --ask - refuse pasted text that
+          the terminal would cut.
+        - ssoctl database migrate - refuse a schema in which another program has a
+          table ``alembic_version``.
+        - ssoctl import - a role without members counts as unchanged, so a second
+          import reports no change.
+        - ssoctl import - an entry without values that exists with values is refused
+          as different, instead of causing an internal error.
+        - ssoctl import - refuse a file that begins with ``*`` without a traceback.
+        - ssoctl import, ssoctl mapping load - refuse YAML that would lose a ``!``
+          or an unusual line break.
+        - ssoctl mapping load - accept CSV cells as long as a value, keep the end
+          of a quoted cell, and accept every character that JSON allows.
+        - ssoctl original import - accept an XML document as a value in an export
+          of the snap-in, and keep the line breaks of long values.
+        - ssoctl original import - keep all configurations of a running server, also
+          those with similar names and those beside settings of BTDF.
+        - ssoctl original import - refuse values that it used to cut, and never change
+          a value when it corrects the XML.
+        - ssoctl original import, original_import - refuse placeholders such as ``$(Password)``.
+          To store them, use ``--accept-placeholders`` or ``accept_placeholders``.
+        - ssoctl selftest - do not say that decryption goes on if the server cannot
+          decrypt.
+        - ssod - "not seen for" counts from the loss of the master, and not from its
+          last answer.
+        - ssod - a lost master, a replaced master and a server that has stopped asking
+          the master are no longer shown as attached.
+        - ssod - a reload opens the audit log again even if it refuses the configuration.
+          Before, lines went to the rotated file.
+        - ssod - a server that had been cut off from the database could stop confirming
+          its mastership for up to 20 s after it took over.
+        - ssod - a server whose state changes while it writes its report no longer
+          leaves the older state in the database.
+        - ssod - a slow or locked read of the list of servers no longer shows living
+          servers as ``SILENT``.
+        - ssod - after a boot, a unit with ``LoadCredential=`` waits for up to 45
+          s until the server has the keyring and has reached the database. Before,
+          the unit failed at once. Add ``Restart=on-failure`` and ``RestartSec=5``
+          to such units, for a database that takes longer.
+        - ssod - after a restore of the database, never encrypt with a retired secret,
+          and keep refusing revoked certificates. If the database has lost a rotation,
+          servers refuse to encrypt with ``database-rolled-back`` until it is repaired.
+        - ssod - do not overwrite a sealed copy that has other secrets, or that belongs
+          to another environment.
+        - ssod - each reload names the sections of ``ssod.toml`` that differ from
+          those in use, and so need a restart.
+        - ssod - ignore the change notifications of other environments in the same
+          database, and do not wait for their migrations.
+        - ssod - keep every master secret until it is pruned. A master with an older
+          keyring erased the newer secret on all servers. Now it gets the secret back
+          from them.
+        - ssod - recognize PgBouncer's transaction mode also if it resets each session,
+          or if all connections are opened at the same moment.
+        - ssod - the master can encrypt as soon as it has answered the verification
+          of the first backup, also if its disk is slow.
+        - ssod - the next step in refusals and on the status page fits the cause,
+          such as an expired certificate or a wrong database password, and the topology.
+          The page names ``crm_mon`` instead of ``pcs``.
+        - ssod - use only the schema that the ``search_path`` names. A second environment
+          in the same database worked in the tables of the first. Before you upgrade,
+          check that a ``search_path`` in ``sso_database_url`` names the schema that
+          has your tables. If it is unclear which tables are meant, ``ssod`` and ``ssoctl
+          database migrate`` refuse, and say what to set (docs/reference/configuration.md).
+        - ssod - with automatic takeovers, replace a master that cannot hand out the
+          keyring, for example because its certificate has expired or its address
+          has changed.
+        - ssod and ssoctl - find the new primary after a failover if each database
+          host has a PgBouncer. Before, they could refuse the new primary, or read
+          from the former one.
+        - ssod and ssoctl - trust the CAs of the host if the database's URL has ``sslrootcert=system``.
+        - ssod.client - after a timeout, ``Unreachable`` names the time limit. ``AsyncClient``
+          gave an empty reason.
       major_changes:
-      - AWX and CI systems - the playbooks keep their files on a volume, encrypted
-        with a vault password. The collection has a definition for ansible-builder,
-        and works without a package index (docs/operations/awx.md).
-      - Distributions - all roles run on Ubuntu 24.04. SSO servers and PostgreSQL
-        run on RHEL, Rocky Linux and AlmaLinux 9 and 10. Both are tested only on stand-ins
-        (docs/operations/requirements.md).
-      - History - ``ssod`` keeps the last 10 versions of each configuration and mapping,
-        and deleted entries for 30 days. One command undoes a wrong value, a deletion
-        or a whole playbook run (docs/guide/history.md).
-      - Patroni and managed PostgreSQL - ``ssod`` follows the primary, also behind
-        PgBouncer. No cloud service has been tested (docs/operations/external-database.md).
-      - Restored databases - servers notice what a restore or a failover has lost.
-        They keep every master secret and every revocation, and ``ssoctl database
-        repair`` writes them back (docs/runbooks/rolled-back.md).
-      - Signed rights - write access to the database grants nothing. ``site.yml``
-        signs the present rights once, and shows them (docs/operations/signed-rights.md).
-      - Snapshots - the master saves the data and the keyring in one encrypted file
-        within minutes of a change. ``site.yml`` turns this on. The standbys keep
-        copies, and ``sso_snapshot_places`` adds directories and remotes of rclone
-        (docs/operations/snapshots.md).
+        - AWX and CI systems - the playbooks keep their files on a volume, encrypted
+          with a vault password. The collection has a definition for ansible-builder,
+          and works without a package index (docs/operations/awx.md).
+        - Distributions - all roles run on Ubuntu 24.04. SSO servers and PostgreSQL
+          run on RHEL, Rocky Linux and AlmaLinux 9 and 10. Both are tested only on
+          stand-ins (docs/operations/requirements.md).
+        - History - ``ssod`` keeps the last 10 versions of each configuration and
+          mapping, and deleted entries for 30 days. One command undoes a wrong value,
+          a deletion or a whole playbook run (docs/guide/history.md).
+        - Patroni and managed PostgreSQL - ``ssod`` follows the primary, also behind
+          PgBouncer. No cloud service has been tested (docs/operations/external-database.md).
+        - Restored databases - servers notice what a restore or a failover has lost.
+          They keep every master secret and every revocation, and ``ssoctl database
+          repair`` writes them back (docs/runbooks/rolled-back.md).
+        - Signed rights - write access to the database grants nothing. ``site.yml``
+          signs the present rights once, and shows them (docs/operations/signed-rights.md).
+        - Snapshots - the master saves the data and the keyring in one encrypted file
+          within minutes of a change. ``site.yml`` turns this on. The standbys keep
+          copies, and ``sso_snapshot_places`` adds directories and remotes of rclone
+          (docs/operations/snapshots.md).
       minor_changes:
-      - Any variable of the roles may refer to facts of its host. The playbooks read
-        facts only if a variable needs them.
-      - OpenBao API - add transit's ``rewrap``, for one value and for a batch.
-      - OpenBao API - name unknown parameters in ``warnings``.
-      - OpenBao API - read old versions with ``?version=``, list them in the metadata,
-        and support ``delete``, ``undelete``, ``destroy`` and ``bao kv rollback``.
-        ``bao kv delete`` can be undone. As in OpenBao, a deleted secret stays in
-        the list, and counts for ``cas``.
-      - The collection contains the example inventories and the samples.
-      - The filters that the roles use have new names. ``*_faults`` is ``*_errors``,
-        ``ca_goes_on`` is ``ca_step_is_due``, ``master_acts`` is ``master_is_active``,
-        ``lost_master`` is ``failover_plan``, and ``fence_question`` is ``fence_status_input``.
-        The old names still work.
-      - application - the option ``history`` sets how many versions are kept, and
-        for how many days deleted entries are kept. ``application_info`` returns these
-        limits.
-      - application_config, credential_mapping - warn of an SSH key that has lost
-        its last line end.
-      - backup_environment.yml - record in ``manifest.json`` whether rights were checked.
-        Keep this file beside the dump, because ``recover.yml`` reads it.
-      - docs - the pages are now in the folders ``guide``, ``operations``, ``reference``
-        and ``internals``, and ``docs/README.md`` lists them. Some pages have a new
-        name, or are part of another page. Messages name the new paths. The pages
-        in ``docs/runbooks`` have not moved, so the links in alerts keep working.
-      - drill.yml - test the newest snapshot, also with an external database. The
-        newest dump is still tested if there is one, and both must pass. ``sso_snapshot``
-        names one snapshot, and ``sso_snapshot=none`` tests only the dump.
-      - history - the new module rolls back or undeletes a configuration, a mapping
-        or a whole application, and destroys old versions.
-      - history_info - the new module lists changes and versions, and reads an old
-        version of a configuration without its masked values.
-      - pki role - with ``sso_certificate_source=files``, each host checks, installs
-        and loads the files that a tool such as certbot or certmonger has renewed
-        on it, within a minute and without a playbook. This works for ``ssod``, PostgreSQL
-        and Prometheus. ``ssod`` must keep its key, so use certbot's ``--reuse-key``.
-      - playbooks - a lock in ``sso_control_dir`` refuses a second run that changes
-        the environment, and names the first. ``status.yml``, ``promote_master.yml``
-        and runs with ``--check`` take no lock.
-      - playbooks - a refusal is printed once, with one reason on each line.
-      - recover.yml - recover from a snapshot with ``sso_recover_snapshot``. It needs
-        only the snapshot or its place, and the key to the backups.
-      - recovery - the drill and ``ssoctl secret prove`` decrypt a sample of the old
-        versions. Principals get their new names in the history too.
-      - rights_adoption - new module that signs the rows without a valid signature.
-        Check mode lists them.
-      - rotation - old versions are re-encrypted too, and ``ssoctl secret prune``
-        keeps the secrets that they need.
-      - server - in a cluster topology, plain servers also get ``managed_by = "cluster"``,
-        so that their messages point to the cluster.
-      - server - sign an enrolment that has no valid signature. If such an enrolment
-        is that of a standby, ``may_become_master`` is required.
-      - server role - ``sso_firewalld_zone`` opens the ports in firewalld, and ``sso_manage_selinux``
-        lets units load credentials under SELinux.
-      - server role - enrol a new server through a server that has the keyring. The
-        role logs in to that host, even if it is not part of the play.
-      - server role - ssod is built with a locked version of setuptools, whose hash
-        is checked.
-      - server role - with ``sso_wheelhouse_archive``, the control node needs neither
-        pip nor a package index. One command makes the archive on another machine.
-      - server_info - return ``rights``.
-      - site.yml - fetch the backup of the master secret again if the copy on the
-        control node is altered.
-      - site.yml - needs about half the time if nothing has changed, and refuses wrong
-        variables of any server before it changes a host. It ends with a summary of
-        what to copy to a safe place, where the snapshots go, who is notified, and
-        when the first certificate expires.
-      - ssoctl - ``config put`` with ``--set``, ``--ask`` or ``--file`` does not read
-        the other values.
-      - ssoctl - ``ssoctl --help`` lists the commands in groups, the common ones first,
-        and begins with examples.
-      - ssoctl - ``ssoctl database repair`` writes back what the database has lost.
-        ``promote_master.yml`` and every activation do that too.
-      - ssoctl - ``ssoctl rights check`` lists the rows that fail the check, and ``ssoctl
-        rights adopt`` signs them (``POST /v1/rights/adopt``).
-      - ssoctl - ``ssoctl servers enrol`` and ``ssoctl servers list`` warn if an enrolment
-        is not signed. Enrol a new server on a server that has the keyring.
-      - ssoctl - a deletion names the systemd units that load the value, and says
-        how to undo it.
-      - ssoctl - add ``snapshot create``, ``list``, ``status``, ``fetch``, ``unpack``
-        and ``key``.
-      - ssoctl - many messages and warnings are reworded. Exit codes and the members
-        in the output of ``--json`` are unchanged.
-      - ssoctl - undo a mistake with ``config rollback``, ``config undelete``, ``application
-        rollback --to TIME`` and ``application undelete``. ``config history``, ``config
-        get --version`` and ``changes`` show what has happened. ``config destroy``
-        removes an old version for good. ``mapping`` has ``history``, ``rollback``,
-        ``undelete`` and ``destroy`` too. The API and the Python client can do the
-        same.
-      - ssoctl audit show - ``--subject APP/NAME`` also finds the ``new version``
-        and ``import store`` lines of the entry.
-      - ssoctl audit show - say on standard error that the log is only that of this
-        host.
-      - ssoctl config put - ``--file FIELD=PATH`` stores a text file byte for byte.
-      - ssoctl import - ``--only`` imports one application, configuration or mapping
-        of an export. ``POST /v1/import`` has the member ``only``.
-      - ssoctl import - ``--replace`` replaces entries that exist and are different,
-        and names what changes. ``POST /v1/import`` has the parameter ``replace``.
-      - ssoctl original decrypt - decrypts an export, so that you can correct what
-        the import refuses.
-      - ssod - ``GET /v1/status`` has the new field ``database.schema_fits``.
-      - ssod - ``ssod_refusals_total`` no longer counts a client that disconnects
-        while it waits for a change, or while it sends a small body.
-      - ssod - a rotation also re-encrypts the signatures. It takes up to twice as
-        long if each configuration or mapping has only one value.
-      - ssod - every server remembers rotations, prunes, revocations, removals and
-        changes of the master in ``ledger.json``, and reports what a restored database
-        has lost. The status, ``ssoctl check-health``, the metrics ``ssod_database_losses``
-        and ``ssod_secrets_missing``, and the alert ``SsoRolledBack`` show it. The
-        database gets the table ``signed_record`` (schema 0011).
-      - ssod - if keys can reach swap on a host, its status says so, ``ssoctl check-health``
-        warns, and the metric ``ssod_memory_protected`` is 0.
-      - ssod - read ``database.password_file`` for each new connection, so that a
-        new password or token needs no restart.
-      - ssod - repeated headers of a request are joined. So a request with two different
-        ``Content-Type`` headers is refused.
-      - ssod - requests need less CPU time. ``ssod`` reads HTTP with httptools itself,
-        and no longer installs uvicorn and click.
-      - ssod - servers continue to encrypt while a takeover is due. With ``sso_promotion=automatic``,
-        they do so for ``sso_takeover_after`` plus 20 s, and in a cluster for 60 s.
-        They report the loss as before, but ``ssod_can_encrypt`` stays 1, and ``ssoctl
-        check-health`` gives a warning until encryption stops. With ``manual``, a
-        lost master still stops encryption.
-      - ssod - set the time limits of its sessions behind PgBouncer too. The role
-        no longer needs ``ALTER ROLE ... SET statement_timeout`` and the two other
-        limits.
-      - ssod - the master makes snapshots by itself, after changes, after each step
-        of a rotation, and daily. A snapshot is one encrypted file with the data and
-        the keyring. The database gets the table ``snapshot_place`` (schema 0014).
-      - ssod - the status has the new fields ``next``, ``promotion``, ``standing``,
-        ``standbys`` and ``servers_read_at``. ``ssoctl status`` says what to do.
-      - ssod - the status, ``ssoctl check-health``, the metric ``ssod_certificate_not_renewed``
-        and the alert ``SsoCertificateNotRenewed`` report a renewed certificate that
-        a host has refused.
-      - ssod - the status, the status page, ``ssoctl check-health``, the audit log,
-        the metrics ``ssod_rights_checked`` and ``ssod_rows_rejected``, and the alert
-        and event ``SsoRowsRejected`` report rejected rows.
-      - ssod - the status, the status page, ``ssoctl check-health``, the metrics ``ssod_snapshot_*``,
-        and the alert and event ``SsoSnapshotsOverdue`` show the age of the oldest
-        change that each place has not saved.
-      - ssod - the version contains the id of the build, as in ``0.2.0+3f9a1c07b2de``.
-        The status, the metric ``ssod_info`` and the new option ``ssoctl --version``
-        show it.
-      - ssod - with automatic takeovers, a standby repairs a change of master that
-        the database has lost.
-      release_summary: "Holdfast now backs itself up, undoes mistakes, notices a restored
-        database, and keeps working for years without a playbook run. It also runs\nfrom
-        AWX, without a package index, with Patroni, and on more distributions.\n\nTo
-        upgrade from 0.1.0:\n\n1. Read the breaking changes and the security fixes
-        below. Some need a change before the upgrade. If ``sso_database_url`` has
-        a\n   ``search_path``, check that it names the schema with your tables.\n2.
-        Make a backup with ``backup_environment.yml`` of 0.1.0.\n3. Install 0.2.0
-        on the control node. Run ``site.yml --check``, and then ``site.yml`` with
-        all hosts. It migrates the database to schema 0014,\n   and restarts one server
-        at a time.\n4. Read the list of rights that ``site.yml`` has adopted, and
-        withdraw what you did not grant.\n5. Run ``ssoctl database repair`` on the
-        master. It writes back the revocations that 0.1.0 has deleted.\n6. Name a
-        place outside the hosts in ``sso_snapshot_places``, and run ``site.yml`` again.\n7.
-        For certificates that last as long as the CA, run ``event_listener.yml`` if
-        you have an event listener, and ``issue_certificate.yml`` for\n   each program.\n\n``docs/operations/upgrade.md``
-        has the details, and the way back.\n"
+        - Any variable of the roles may refer to facts of its host. The playbooks
+          read facts only if a variable needs them.
+        - OpenBao API - add transit's ``rewrap``, for one value and for a batch.
+        - OpenBao API - name unknown parameters in ``warnings``.
+        - OpenBao API - read old versions with ``?version=``, list them in the metadata,
+          and support ``delete``, ``undelete``, ``destroy`` and ``bao kv rollback``.
+          ``bao kv delete`` can be undone. As in OpenBao, a deleted secret stays in
+          the list, and counts for ``cas``.
+        - The collection contains the example inventories and the samples.
+        - The filters that the roles use have new names. ``*_faults`` is ``*_errors``,
+          ``ca_goes_on`` is ``ca_step_is_due``, ``master_acts`` is ``master_is_active``,
+          ``lost_master`` is ``failover_plan``, and ``fence_question`` is ``fence_status_input``.
+          The old names still work.
+        - application - the option ``history`` sets how many versions are kept, and
+          for how many days deleted entries are kept. ``application_info`` returns
+          these limits.
+        - application_config, credential_mapping - warn of an SSH key that has lost
+          its last line end.
+        - backup_environment.yml - record in ``manifest.json`` whether rights were
+          checked. Keep this file beside the dump, because ``recover.yml`` reads it.
+        - docs - the pages are now in the folders ``guide``, ``operations``, ``reference``
+          and ``internals``, and ``docs/README.md`` lists them. Some pages have a
+          new name, or are part of another page. Messages name the new paths. The
+          pages in ``docs/runbooks`` have not moved, so the links in alerts keep working.
+        - drill.yml - test the newest snapshot, also with an external database. The
+          newest dump is still tested if there is one, and both must pass. ``sso_snapshot``
+          names one snapshot, and ``sso_snapshot=none`` tests only the dump.
+        - history - the new module rolls back or undeletes a configuration, a mapping
+          or a whole application, and destroys old versions.
+        - history_info - the new module lists changes and versions, and reads an old
+          version of a configuration without its masked values.
+        - pki role - with ``sso_certificate_source=files``, each host checks, installs
+          and loads the files that a tool such as certbot or certmonger has renewed
+          on it, within a minute and without a playbook. This works for ``ssod``,
+          PostgreSQL and Prometheus. ``ssod`` must keep its key, so use certbot's
+          ``--reuse-key``.
+        - playbooks - a lock in ``sso_control_dir`` refuses a second run that changes
+          the environment, and names the first. ``status.yml``, ``promote_master.yml``
+          and runs with ``--check`` take no lock.
+        - playbooks - a refusal is printed once, with one reason on each line.
+        - recover.yml - recover from a snapshot with ``sso_recover_snapshot``. It
+          needs only the snapshot or its place, and the key to the backups.
+        - recovery - the drill and ``ssoctl secret prove`` decrypt a sample of the
+          old versions. Principals get their new names in the history too.
+        - rights_adoption - new module that signs the rows without a valid signature.
+          Check mode lists them.
+        - rotation - old versions are re-encrypted too, and ``ssoctl secret prune``
+          keeps the secrets that they need.
+        - server - in a cluster topology, plain servers also get ``managed_by = "cluster"``,
+          so that their messages point to the cluster.
+        - server - sign an enrolment that has no valid signature. If such an enrolment
+          is that of a standby, ``may_become_master`` is required.
+        - server role - ``sso_firewalld_zone`` opens the ports in firewalld, and ``sso_manage_selinux``
+          lets units load credentials under SELinux.
+        - server role - enrol a new server through a server that has the keyring.
+          The role logs in to that host, even if it is not part of the play.
+        - server role - ssod is built with a locked version of setuptools, whose hash
+          is checked.
+        - server role - with ``sso_wheelhouse_archive``, the control node needs neither
+          pip nor a package index. One command makes the archive on another machine.
+        - server_info - return ``rights``.
+        - site.yml - fetch the backup of the master secret again if the copy on the
+          control node is altered.
+        - site.yml - needs about half the time if nothing has changed, and refuses
+          wrong variables of any server before it changes a host. It ends with a summary
+          of what to copy to a safe place, where the snapshots go, who is notified,
+          and when the first certificate expires.
+        - ssoctl - ``config put`` with ``--set``, ``--ask`` or ``--file`` does not
+          read the other values.
+        - ssoctl - ``ssoctl --help`` lists the commands in groups, the common ones
+          first, and begins with examples.
+        - ssoctl - ``ssoctl database repair`` writes back what the database has lost.
+          ``promote_master.yml`` and every activation do that too.
+        - ssoctl - ``ssoctl rights check`` lists the rows that fail the check, and
+          ``ssoctl rights adopt`` signs them (``POST /v1/rights/adopt``).
+        - ssoctl - ``ssoctl servers enrol`` and ``ssoctl servers list`` warn if an
+          enrolment is not signed. Enrol a new server on a server that has the keyring.
+        - ssoctl - a deletion names the systemd units that load the value, and says
+          how to undo it.
+        - ssoctl - add ``snapshot create``, ``list``, ``status``, ``fetch``, ``unpack``
+          and ``key``.
+        - ssoctl - many messages and warnings are reworded. Exit codes and the members
+          in the output of ``--json`` are unchanged.
+        - ssoctl - undo a mistake with ``config rollback``, ``config undelete``, ``application
+          rollback --to TIME`` and ``application undelete``. ``config history``, ``config
+          get --version`` and ``changes`` show what has happened. ``config destroy``
+          removes an old version for good. ``mapping`` has ``history``, ``rollback``,
+          ``undelete`` and ``destroy`` too. The API and the Python client can do the
+          same.
+        - ssoctl audit show - ``--subject APP/NAME`` also finds the ``new version``
+          and ``import store`` lines of the entry.
+        - ssoctl audit show - say on standard error that the log is only that of this
+          host.
+        - ssoctl config put - ``--file FIELD=PATH`` stores a text file byte for byte.
+        - ssoctl import - ``--only`` imports one application, configuration or mapping
+          of an export. ``POST /v1/import`` has the member ``only``.
+        - ssoctl import - ``--replace`` replaces entries that exist and are different,
+          and names what changes. ``POST /v1/import`` has the parameter ``replace``.
+        - ssoctl original decrypt - decrypts an export, so that you can correct what
+          the import refuses.
+        - ssod - ``GET /v1/status`` has the new field ``database.schema_fits``.
+        - ssod - ``ssod_refusals_total`` no longer counts a client that disconnects
+          while it waits for a change, or while it sends a small body.
+        - ssod - a rotation also re-encrypts the signatures. It takes up to twice
+          as long if each configuration or mapping has only one value.
+        - ssod - every server remembers rotations, prunes, revocations, removals and
+          changes of the master in ``ledger.json``, and reports what a restored database
+          has lost. The status, ``ssoctl check-health``, the metrics ``ssod_database_losses``
+          and ``ssod_secrets_missing``, and the alert ``SsoRolledBack`` show it. The
+          database gets the table ``signed_record`` (schema 0011).
+        - ssod - if keys can reach swap on a host, its status says so, ``ssoctl check-health``
+          warns, and the metric ``ssod_memory_protected`` is 0.
+        - ssod - read ``database.password_file`` for each new connection, so that
+          a new password or token needs no restart.
+        - ssod - repeated headers of a request are joined. So a request with two different
+          ``Content-Type`` headers is refused.
+        - ssod - requests need less CPU time. ``ssod`` reads HTTP with httptools itself,
+          and no longer installs uvicorn and click.
+        - ssod - servers continue to encrypt while a takeover is due. With ``sso_promotion=automatic``,
+          they do so for ``sso_takeover_after`` plus 20 s, and in a cluster for 60
+          s. They report the loss as before, but ``ssod_can_encrypt`` stays 1, and
+          ``ssoctl check-health`` gives a warning until encryption stops. With ``manual``,
+          a lost master still stops encryption.
+        - ssod - set the time limits of its sessions behind PgBouncer too. The role
+          no longer needs ``ALTER ROLE ... SET statement_timeout`` and the two other
+          limits.
+        - ssod - the master makes snapshots by itself, after changes, after each step
+          of a rotation, and daily. A snapshot is one encrypted file with the data
+          and the keyring. The database gets the table ``snapshot_place`` (schema
+          0014).
+        - ssod - the status has the new fields ``next``, ``promotion``, ``standing``,
+          ``standbys`` and ``servers_read_at``. ``ssoctl status`` says what to do.
+        - ssod - the status, ``ssoctl check-health``, the metric ``ssod_certificate_not_renewed``
+          and the alert ``SsoCertificateNotRenewed`` report a renewed certificate
+          that a host has refused.
+        - ssod - the status, the status page, ``ssoctl check-health``, the audit log,
+          the metrics ``ssod_rights_checked`` and ``ssod_rows_rejected``, and the
+          alert and event ``SsoRowsRejected`` report rejected rows.
+        - ssod - the status, the status page, ``ssoctl check-health``, the metrics
+          ``ssod_snapshot_*``, and the alert and event ``SsoSnapshotsOverdue`` show
+          the age of the oldest change that each place has not saved.
+        - ssod - the version contains the id of the build, as in ``0.2.0+3f9a1c07b2de``.
+          The status, the metric ``ssod_info`` and the new option ``ssoctl --version``
+          show it.
+        - ssod - with automatic takeovers, a standby repairs a change of master that
+          the database has lost.
+      release_summary: "Holdfast now backs itself up, undoes mistakes, notices a restored\
+        \ database, and keeps working for years without a playbook run. It also runs\n\
+        from AWX, without a package index, with Patroni, and on more distributions.\n\
+        \nTo upgrade from 0.1.0:\n\n1. Read the breaking changes and the security\
+        \ fixes below. Some need a change before the upgrade. If ``sso_database_url``\
+        \ has a\n   ``search_path``, check that it names the schema with your tables.\n\
+        2. Make a backup with ``backup_environment.yml`` of 0.1.0.\n3. Install 0.2.0\
+        \ on the control node. Run ``site.yml --check``, and then ``site.yml`` with\
+        \ all hosts. It migrates the database to schema 0014,\n   and restarts one\
+        \ server at a time.\n4. Read the list of rights that ``site.yml`` has adopted,\
+        \ and withdraw what you did not grant.\n5. Run ``ssoctl database repair``\
+        \ on the master. It writes back the revocations that 0.1.0 has deleted.\n\
+        6. Name a place outside the hosts in ``sso_snapshot_places``, and run ``site.yml``\
+        \ again.\n7. For certificates that last as long as the CA, run ``event_listener.yml``\
+        \ if you have an event listener, and ``issue_certificate.yml`` for\n   each\
+        \ program.\n\n``docs/operations/upgrade.md`` has the details, and the way\
+        \ back.\n"
       security_fixes:
-      - ca, passphrase, program_certificate - refuse to choose between several vault
-        passwords for a new secret file. The first one was used, such as the password
-        of the vault id ``dev``. If you ran the playbooks with several, check the
-        first line of the secret files in ``sso_control_dir``.
-      - pki role - with ``sso_certificate_source=files``, refuse to give the private
-        key of ``ssod`` to PostgreSQL, Prometheus or the event listener. If one of
-        them runs on a server's host, name its present files in ``sso_service_certificate_file``
-        and ``sso_service_certificate_key_file``, and give ``ssod`` a certificate
-        with a new key, before you run ``site.yml``.
-      - remove_server.yml - PostgreSQL refuses every certificate that was issued for
-        the server's key, also one that ``ssod`` has never used. The CA keeps copies
-        in ``issued`` in ``sso_pki_dir``, and issues no certificate for the key of
-        a removed server.
-      - ssod - a revocation no longer ends when the revoked certificate expires, because
-        a later certificate may have the same key. ``ssoctl servers revoke`` also
-        takes an expired certificate. ``ssoctl database repair`` writes back the revocations
-        of expired certificates that earlier versions have deleted from the database.
-      - ssod - a user who is removed from a group loses its rights within 5 s. A new
-        child of the user's old shell kept them, and so did every old process after
-        a restart of ``ssod``. The same held for a changed primary group.
-      - ssod - keep keys out of swap and core dumps. ``ssod``, its helper processes,
-        and the commands of ``ssoctl`` that handle keys lock their memory and cannot
-        be dumped. The unit has ``MemorySwapMax=0`` and ``LimitMEMLOCK=infinity``.
-      - ssod - with ``check_rights = true``, only the certificate of ``ssod`` itself
-        counts as a server's, as a caller and as the master. The certificate of PostgreSQL,
-        Prometheus or the event listener on a server's host could get the master secret.
-        ``site.yml`` issues the certificates of ``ssod`` again, with the same keys.
-        With your own CA, it gives each server a list of the servers' keys instead.
-      - ssod - write access to the SSO database gives nobody a value or the keyring.
-        Servers sign enrolments, revocations, roles, applications, configurations,
-        mappings and grants to units with the master secret. With ``check_rights``
-        in ``ssod.toml``, a row without a valid signature grants nothing, and neither
-        does a withdrawn right that is put back. The tables get the column ``signature``
-        (schema 0012).
+        - ca, passphrase, program_certificate - refuse to choose between several vault
+          passwords for a new secret file. The first one was used, such as the password
+          of the vault id ``dev``. If you ran the playbooks with several, check the
+          first line of the secret files in ``sso_control_dir``.
+        - pki role - with ``sso_certificate_source=files``, refuse to give the private
+          key of ``ssod`` to PostgreSQL, Prometheus or the event listener. If one
+          of them runs on a server's host, name its present files in ``sso_service_certificate_file``
+          and ``sso_service_certificate_key_file``, and give ``ssod`` a certificate
+          with a new key, before you run ``site.yml``.
+        - remove_server.yml - PostgreSQL refuses every certificate that was issued
+          for the server's key, also one that ``ssod`` has never used. The CA keeps
+          copies in ``issued`` in ``sso_pki_dir``, and issues no certificate for the
+          key of a removed server.
+        - ssod - a revocation no longer ends when the revoked certificate expires,
+          because a later certificate may have the same key. ``ssoctl servers revoke``
+          also takes an expired certificate. ``ssoctl database repair`` writes back
+          the revocations of expired certificates that earlier versions have deleted
+          from the database.
+        - ssod - a user who is removed from a group loses its rights within 5 s. A
+          new child of the user's old shell kept them, and so did every old process
+          after a restart of ``ssod``. The same held for a changed primary group.
+        - ssod - keep keys out of swap and core dumps. ``ssod``, its helper processes,
+          and the commands of ``ssoctl`` that handle keys lock their memory and cannot
+          be dumped. The unit has ``MemorySwapMax=0`` and ``LimitMEMLOCK=infinity``.
+        - ssod - with ``check_rights = true``, only the certificate of ``ssod`` itself
+          counts as a server's, as a caller and as the master. The certificate of
+          PostgreSQL, Prometheus or the event listener on a server's host could get
+          the master secret. ``site.yml`` issues the certificates of ``ssod`` again,
+          with the same keys. With your own CA, it gives each server a list of the
+          servers' keys instead.
+        - ssod - write access to the SSO database gives nobody a value or the keyring.
+          Servers sign enrolments, revocations, roles, applications, configurations,
+          mappings and grants to units with the master secret. With ``check_rights``
+          in ``ssod.toml``, a row without a valid signature grants nothing, and neither
+          does a withdrawn right that is put back. The tables get the column ``signature``
+          (schema 0012).
     fragments:
-    - 0.2.0.yml
-    - adopt-rights.yml
-    - audit-show.yml
-    - awx.yml
-    - builds.yml
-    - client-timeout.yml
-    - database-and-backup-tasks.yml
-    - docs-folders.yml
-    - encrypt-during-takeover.yml
-    - external-database.yml
-    - filter-names.yml
-    - group-removal.yml
-    - history-and-secret.yml
-    - history-modules.yml
-    - history.yml
-    - import-options.yml
-    - install-from-a-clone.yml
-    - keys-in-memory.yml
-    - long-certificates.yml
-    - master-role.yml
-    - moved-control-dir.yml
-    - one-request-path.yml
-    - openbao-kv.yml
-    - original-values.yml
-    - other-peoples-folders.yml
-    - platforms.yml
-    - reload.yml
-    - renewed-certificates.yml
-    - rollback.yml
-    - security-page.yml
-    - server-role.yml
-    - several-passwords.yml
-    - shared-database.yml
-    - signed-rights.yml
-    - snapshots-daemon.yml
-    - snapshots-recovery.yml
-    - ssoctl-help.yml
-    - ssod-certificates.yml
-    - true-status.yml
-    - units-at-boot.yml
-    - values-unchanged.yml
-    - wheelhouse-archive.yml
+      - 0.2.0.yml
+      - adopt-rights.yml
+      - audit-show.yml
+      - awx.yml
+      - builds.yml
+      - client-timeout.yml
+      - database-and-backup-tasks.yml
+      - docs-folders.yml
+      - encrypt-during-takeover.yml
+      - external-database.yml
+      - filter-names.yml
+      - group-removal.yml
+      - history-and-secret.yml
+      - history-modules.yml
+      - history.yml
+      - import-options.yml
+      - install-from-a-clone.yml
+      - keys-in-memory.yml
+      - long-certificates.yml
+      - master-role.yml
+      - moved-control-dir.yml
+      - one-request-path.yml
+      - openbao-kv.yml
+      - original-values.yml
+      - other-peoples-folders.yml
+      - platforms.yml
+      - reload.yml
+      - renewed-certificates.yml
+      - rollback.yml
+      - security-page.yml
+      - server-role.yml
+      - several-passwords.yml
+      - shared-database.yml
+      - signed-rights.yml
+      - snapshots-daemon.yml
+      - snapshots-recovery.yml
+      - ssoctl-help.yml
+      - ssod-certificates.yml
+      - true-status.yml
+      - units-at-boot.yml
+      - values-unchanged.yml
+      - wheelhouse-archive.yml
     modules:
-    - description: Roll back, undelete or destroy old versions.
-      name: history
-      namespace: ''
-    - description: Read who has changed what, and which versions are kept.
-      name: history_info
-      namespace: ''
-    - description: Adopt the rights that are not signed.
-      name: rights_adoption
-      namespace: ''
+      - description: Roll back, undelete or destroy old versions.
+        name: history
+        namespace: ''
+      - description: Read who has changed what, and which versions are kept.
+        name: history_info
+        namespace: ''
+      - description: Adopt the rights that are not signed.
+        name: rights_adoption
+        namespace: ''
     release_date: '2026-12-28'

@@ -40,6 +40,8 @@ argument_specs:
         elements: str
         default: [all]
       sso_database_cluster:
-        description: The PostgreSQL cluster to use, as C(VERSION/NAME), such as C(17/main), or C(16/postgresql) on Enterprise Linux. You need it only if the host has several.
+        description: >-
+          The PostgreSQL cluster to use, as C(VERSION/NAME), such as C(17/main), or C(16/postgresql) on Enterprise Linux.
+          You need it only if the host has several.
         type: str
         default: ""
