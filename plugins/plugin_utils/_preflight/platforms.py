@@ -52,7 +52,7 @@ def find_platform(distribution: str) -> tuple[Platform, str] | None:
 
 def family_variables(family: str, release: str) -> dict[str, t.Any]:
     variables = yaml.safe_load((FAMILY_FILES / f"{family}.yml").read_text(encoding="utf-8"))
-    return {**variables["all"], **variables.get(release, {})}
+    return {**variables["_sso_os_defaults"], **variables["_sso_os_releases"].get(release, {})}
 
 
 def describe_platform(found: t.Mapping[str, t.Any], assumed: str = "") -> dict[str, t.Any]:

@@ -1,6 +1,6 @@
 ---
-# What all roles must know of Debian and Ubuntu. They read it from _sso_os. The entries of a release replace those of `all`.
-all:
+# What all roles must know of Debian and Ubuntu. They read it from _sso_os. The entries of a release replace the defaults.
+_sso_os_defaults:
   package_manager: apt
   # Empty, because ssod uses the Python that Ansible uses.
   python: ""
@@ -22,8 +22,9 @@ all:
   cluster_packages: [corosync, pacemaker, pacemaker-cli-utils, resource-agents]
   # Packages that together have all fence agents. Without them, each agent has its own package.
   fence_bundles: []
-"12":
-  fence_bundles: [fence-agents]
-"24.04":
-  cluster_packages: [corosync, pacemaker, pacemaker-cli-utils, resource-agents-base]
-  fence_bundles: [fence-agents-base, fence-agents-extra]
+_sso_os_releases:
+  "12":
+    fence_bundles: [fence-agents]
+  "24.04":
+    cluster_packages: [corosync, pacemaker, pacemaker-cli-utils, resource-agents-base]
+    fence_bundles: [fence-agents-base, fence-agents-extra]

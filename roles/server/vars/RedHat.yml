@@ -1,6 +1,6 @@
 ---
-# What all roles must know of RHEL, Rocky Linux and AlmaLinux. They read it from _sso_os. The entries of a release replace those of `all`.
-all:
+# What all roles must know of RHEL, Rocky Linux and AlmaLinux. They read it from _sso_os. The entries of a release replace the defaults.
+_sso_os_defaults:
   package_manager: dnf
   # Ansible uses the newest Python that it finds. ssod keeps this one.
   python: "3.12"
@@ -11,6 +11,7 @@ all:
   postgresql_server: postgresql-server
   postgresql_packages: [python3-psycopg2, python3-cryptography]
   postgresql_version_command: echo 16
-"9":
-  # The default stream has PostgreSQL 13.
-  postgresql_server: "@postgresql:16/server"
+_sso_os_releases:
+  "9":
+    # The default stream has PostgreSQL 13.
+    postgresql_server: "@postgresql:16/server"

@@ -16,9 +16,9 @@
   ansible.builtin.set_fact:
     _sso_carried_seconds: "{{ (now().timestamp() - (_sso_carried_from | float)) | round(2) }}"
 
-- name: Restore the dump and open it with the backup
+- name: Restore the dump and open it with the backup  # noqa: risky-shell-pipe
   # SELinux may not let systemd pass on an open file, so use a pipe. If cat fails, the proof refuses the incomplete input.
-  ansible.builtin.shell: >-  # noqa: risky-shell-pipe
+  ansible.builtin.shell: >-
     cat {{ _sso_proof_input | ansible.builtin.quote }} | systemd-run --wait --pipe --quiet --collect --unit={{ _sso_proof_unit }}
     {{ _sso_proof_properties | map('regex_replace', '^', '--property=') | map('ansible.builtin.quote') | join(' ') }}
     /usr/bin/python3 -I {{ _sso_scratch }}/sso-prove {{ _sso_proved_engine }} {{ _sso_prover }}
