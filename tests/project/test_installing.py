@@ -18,6 +18,7 @@ INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
 PUBLISHED = (
     *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
     *("extensions", "meta", "playbooks", "plugins", "roles", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
+    ":(exclude)changelogs/fragments/.keep",
 )
 # Files that our tools leave in a clone.
 TOOL_FILES = (".venv-3.11/bin/python", "daemon/.mypy_cache/x.json", "daemon/build/lib/x.py", "daemon/src/ssod.egg-info/PKG-INFO", "reports/logs/unit.log")
