@@ -20,9 +20,20 @@ import zstandard
 from needs import find_program
 from pki import Authority
 from servers import IDENTITY, Fleet, Server, back_up
-from snapshot_fixtures import create, place, places_of, private_file, set_password, ssoctl, unpack, wait_until_saved, with_snapshots
+from snapshot_fixtures import (
+    NEXT_SNAPSHOT,
+    create,
+    place,
+    places_of,
+    private_file,
+    set_password,
+    ssoctl,
+    unpack,
+    wait_until_saved,
+    with_snapshots,
+)
 from sqlalchemy import create_engine, select
-from waiting import LIMIT, wait_for
+from waiting import wait_for
 
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
@@ -149,7 +160,7 @@ def test_each_step_of_a_rotation_is_saved_without_waiting_for_the_interval(fleet
     def snapshot_after(step: Callable[[], object]) -> Any:
         before = wait_until_saved(master, "server m1")["server m1"]["snapshot"]
         step()
-        wait_for(lambda: places_of(master)["server m1"]["snapshot"] != before, "a snapshot follows the step")
+        wait_for(lambda: places_of(master)["server m1"]["snapshot"] != before, "a snapshot follows the step", NEXT_SNAPSHOT)
         name = wait_until_saved(master, "server m1")["server m1"]["snapshot"]
         return unpack(master.root / "snapshots" / name, tmp_path / name.removesuffix(".snapshot"))
 
@@ -175,7 +186,7 @@ def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet:
     with_old_key = create(master)[0]
     passphrase, key_file = private_file(tmp_path / "passphrase", PASSPHRASE), master.root / "snapshot-key.json"
     assert ssoctl("snapshot", "key", "--output", key_file, "--passphrase-file", passphrase).returncode == 0
-    wait_for(lambda: places_of(master)["server m1"]["snapshot"] > with_old_key, "a snapshot follows the new key")
+    wait_for(lambda: places_of(master)["server m1"]["snapshot"] > with_old_key, "a snapshot follows the new key", NEXT_SNAPSHOT)
     file = master.root / "snapshots" / places_of(master)["server m1"]["snapshot"]
 
     done = ssoctl("snapshot", "unpack", file, "--output", tmp_path / "out", "--passphrase-file", passphrase)
@@ -255,8 +266,7 @@ def test_key_that_is_replaced_while_a_snapshot_begins_gets_its_own_snapshot(flee
         master.ok("PUT", "/v1/servers/m2", {"address": "127.0.0.1:1", "may_become_master": True})
         wait_for(lambda: "server m2" in places_of(master), "the master has looked for changes again")
         old_key.write(new_key.replace(str(IDENTITY.to_public()), str(pyrage.x25519.Identity.generate().to_public())))
-    # After a snapshot, the master pauses for nine times as long as it took.
-    wait_for(lambda: places_of(master)["server m1"]["unsaved_seconds"] is None, "the new key is saved", 10 * LIMIT)
+    wait_until_saved(master, "server m1")
     unpack(max((master.root / "snapshots").glob("*.snapshot")), master.root / "unpacked")
 
 

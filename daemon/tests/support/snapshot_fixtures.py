@@ -12,7 +12,12 @@ from typing import Any
 
 import forked
 from servers import IDENTITY, Server
-from waiting import wait_for
+from waiting import LIMIT, wait_for
+
+from ssod.core.snapshots import MAX_BUSY_SHARE
+
+# The time limit for the master's next snapshot. After each snapshot, the master pauses for several times as long as it took.
+NEXT_SNAPSHOT = LIMIT / MAX_BUSY_SHARE
 
 
 def ssoctl(*words: str | Path, server: Server | None = None) -> subprocess.CompletedProcess[str]:
@@ -51,7 +56,7 @@ def wait_until_saved(server: Server, *names: str) -> dict[str, Any]:
         places = places_of(server)
         return all(name in places and places[name]["unsaved_seconds"] is None for name in names)
 
-    wait_for(is_saved, f"all changes are saved in {names}")
+    wait_for(is_saved, f"all changes are saved in {names}", NEXT_SNAPSHOT)
     return places_of(server)
 
 
