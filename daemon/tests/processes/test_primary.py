@@ -94,6 +94,21 @@ def test_primary_is_found_among_the_addresses_of_one_name(hosts: Hosts, monkeypa
         assert port_of_new_connection(create_database_engine(hosts.url(hosts.ports[0], host="db"))) == hosts.first.port
 
 
+def test_name_without_an_address_is_named_if_no_primary_is_found(hosts: Hosts, monkeypatch: pytest.MonkeyPatch) -> None:
+    resolve = socket.getaddrinfo
+
+    def look_up(host: str, port: int | None, *more: int, **named: int) -> object:
+        if host == "typo":
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return resolve(host, port, *more, **named)
+
+    monkeypatch.setattr(socket, "getaddrinfo", look_up)
+    primary, standby = (create_database_engine(hosts.url(port, port).replace("127.0.0.1", "typo", 1)) for port in hosts.ports)
+    assert port_of_new_connection(primary) == hosts.first.port
+    with pytest.raises(OperationalError, match="failed to resolve host 'typo'"):
+        port_of_new_connection(standby)
+
+
 def test_frozen_host_is_skipped(hosts: Hosts) -> None:
     """PgBouncer accepts the login, and would hold the first query for minutes. The error does not name the working standby."""
     engine = create_database_engine(hosts.url())

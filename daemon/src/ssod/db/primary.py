@@ -41,7 +41,7 @@ class PrimaryConnector:
         may_be_standby = self._is_copy and "," not in str(parameters.get("host"))
         _use_cached_dns_addresses(parameters)
         attempts = conninfo_attempts(parameters | {"target_session_attrs": "any"})
-        errors: list[psycopg.Error] = []
+        errors = _unresolved_host_errors(parameters, attempts)
         # Begin with the last primary, so that a lost host does not delay every connection.
         for attempt in sorted(attempts, key=lambda each: _endpoint(each) != self._last_primary):
             try:
@@ -53,6 +53,13 @@ class PrimaryConnector:
                 return connection
         failures = [error for error in errors if not isinstance(error, _IsStandby)] or errors
         raise psycopg.OperationalError("; ".join(dict.fromkeys(str(error).strip().partition("\n")[0] for error in failures)))
+
+
+def _unresolved_host_errors(parameters: Parameters, attempts: list[Parameters]) -> list[psycopg.Error]:
+    """The driver silently leaves out a name that has no address, unless no name has one."""
+    known = {"", *(attempt.get("host") for attempt in attempts)}
+    hosts = str(parameters.get("host") or "").split(",")
+    return [psycopg.OperationalError(f"failed to resolve host {host!r}") for host in hosts if host not in known]
 
 
 def _endpoint(attempt: Parameters) -> tuple[Any, ...]:
