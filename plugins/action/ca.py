@@ -17,6 +17,8 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
@@ -87,8 +89,8 @@ class ActionModule(ControlNodeAction):
         is_complete = not (is_due or install)
         if not is_complete and not request:
             return {"complete": False}
-        warning = ca.ca_expiry_warning(authority, options["days"], now)
-        return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": [warning]} if warning else {})}
+        warnings = [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem)) if each]
+        return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": warnings} if warnings else {})}
 
     def _revoke(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones, and all others that were issued for their keys."""
@@ -117,6 +119,12 @@ def _issued_directory(stem: str) -> pathlib.Path:
 def _record_issued(files: ControlNodeFiles, stem: str, certificate: t.Any) -> None:
     path = _issued_directory(stem) / f"{certificate_key_hash(certificate)}-{certificate.serial_number:x}.pem"
     files.write_public(str(path), ca.certificate_to_pem(certificate).encode())
+
+
+def _lost_copy_warning(stem: str) -> str:
+    """This is no refusal, because a certificate that expires does more harm than a lost copy."""
+    errors = lasting_errors([LastingFile("the copies of new certificates", str(_issued_directory(stem)))])
+    return f"{errors[0]}. Commit them, or remove_server.yml can revoke only the certificates that ssod has used" if errors else ""
 
 
 def _issued_serials(stem: str, key: str) -> set[int]:

@@ -59,6 +59,17 @@ def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes:
     return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 
 
+def test_job_is_told_that_it_would_lose_the_copy_of_a_certificate(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    key = ca.generate_private_key_pem()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, NOW))
+    (tmp_path / "ca.key").write_bytes(key)
+    assert "warnings" not in issue(tmp_path, "")
+    monkeypatch.setenv("HOLDFAST_RUNNER", "Rundeck")
+    monkeypatch.chdir(tmp_path)
+    (warning,) = issue(tmp_path, "")["warnings"]
+    assert f"would not outlast this job of Rundeck: {tmp_path}/issued " in warning
+
+
 def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.Path) -> None:
     """The host's certificate may come from any CA, and its file may contain others. Only the list of trusted CAs changes."""
     key = ca.generate_private_key_pem()
