@@ -21,7 +21,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
-    _sso_always_writes: true
+    _sso_always_writes: [backup]
 
 - name: Dump the SSO database
   hosts: "{{ 'sso_database' if groups['sso_database'] | default([]) else 'sso_servers' }}"

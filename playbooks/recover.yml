@@ -8,7 +8,7 @@
   ansible.builtin.import_playbook: control_node.yml
   vars:
     sso_makes_backup: false
-    _sso_always_writes: true
+    _sso_always_writes: [ca, backup]
 
 - name: Refuse a recovery that cannot work
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', otherwise='sso_servers') }}"

@@ -6,7 +6,7 @@
   ansible.builtin.import_playbook: control_node.yml
   vars:
     sso_makes_backup: "{{ sso_rotate | default(false) | bool }}"
-    _sso_always_writes: true
+    _sso_always_writes: "{{ ['ca', 'backup'] if sso_rotate | default(false) | bool else ['ca'] }}"
 
 - name: Remove the server, and make all others refuse its certificates
   hosts: sso_servers

@@ -6,7 +6,7 @@
   ansible.builtin.import_playbook: control_node.yml
   vars:
     sso_makes_backup: false
-    _sso_always_writes: true
+    _sso_always_writes: [ca]
 
 - name: Trust the new CA beside the old one
   ansible.builtin.import_playbook: rotate_ca_step.yml

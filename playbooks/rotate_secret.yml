@@ -5,7 +5,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
-    _sso_always_writes: true
+    _sso_always_writes: [backup]
 
 - name: Rotate the master secret
   hosts: sso_servers

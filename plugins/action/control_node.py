@@ -62,7 +62,7 @@ class ActionModule(ControlNodeAction):
         "uses_ca": {"type": "bool", "default": True},
         "backup_dir": {"type": "path"},
         "makes_backup": {"type": "bool", "default": False},
-        "always_writes": {"type": "bool", "default": False},
+        "always_writes": {"type": "list", "elements": "str", "choices": ["ca", "backup"], "default": []},
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
@@ -133,11 +133,11 @@ def _files_to_write(options: dict[str, t.Any]) -> list[LastingFile]:
     wanted = []
     if options["uses_ca"] and not os.path.exists(f"{pki}/{options['authorities'][0]}.pem"):
         wanted.append(LastingFile("the key of the CA", pki, is_secret=not os.path.exists(f"{pki}/ca.key")))
-    elif options["uses_ca"] and always:
+    elif options["uses_ca"] and "ca" in always:
         wanted.append(LastingFile("changes to the CA", pki))
     if passphrase and options["makes_backup"] and not os.path.exists(passphrase):
         wanted.append(LastingFile("the passphrase of the backups", passphrase, is_secret=True))
-    if backups and (always or (options["makes_backup"] and not glob.glob(f"{glob.escape(backups)}/*.age"))):
+    if backups and ("backup" in always or (options["makes_backup"] and not glob.glob(f"{glob.escape(backups)}/*.age"))):
         wanted.append(LastingFile("the backups", backups))
     return wanted
 

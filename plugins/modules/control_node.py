@@ -117,9 +117,11 @@ options:
     default: false
     version_added: 0.2.0
   always_writes:
-    description: Whether the run writes to O(pki_dir) or O(backup_dir) even if they are complete.
-    type: bool
-    default: false
+    description: What the run writes even if the files are complete. V(ca) is in O(pki_dir), and V(backup) is in O(backup_dir).
+    type: list
+    elements: str
+    choices: [ca, backup]
+    default: []
     version_added: 0.2.0
 extends_documentation_fragment:
   - holdfast.sso._control_node

@@ -37,10 +37,13 @@ def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
     """Take the lock until this run of Ansible ends, unless the run has it already. Returns members for the result of the action."""
     # Environments with the same name have the same default folder, but each has its own CA.
     directory = control_dir if pathlib.PurePath(pki_dir).is_relative_to(control_dir) else pki_dir
-    runner = find_runner()
-    if runner and runner.why_not_lasting(os.path.realpath(directory)):
-        return {"warnings": [f"other runs are not locked out, because {directory} is not on a writable volume that jobs share (docs/operations/awx.md)"]}
     path = os.path.join(directory, LOCK_FILE)
+    runner = find_runner()
+    result = {}
+    if runner and runner.why_not_lasting(os.path.realpath(directory)):
+        result = {"warnings": [f"other jobs are not locked out, because {directory} is not on a writable volume that they share (docs/operations/awx.md)"]}
+        if not os.path.exists(path):  # if it exists, people may use this folder from a shell
+            return result
     # Ansible makes this directory for each run. Process ids and host names repeat in containers.
     run_id = os.path.basename(C.DEFAULT_LOCAL_TMP)
     try:
@@ -48,7 +51,7 @@ def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
     except OSError as error:
         return {"warnings": [f"other runs are not locked out, because {path} cannot be locked: {error.strerror}"]}
     if holder is None:
-        return {}
+        return result
     reasons = [
         f"another run is changing this environment, and holds {path}: {holder}",
         "next: run this again when that run has ended, or stop it. The lock ends with it, so do not delete the file."
@@ -65,12 +68,19 @@ def _describe_run(runner: str) -> str:
     return f"{playbooks} ({''.join(jobs[:1])}process {os.getppid()} of user {user} on {socket.gethostname()}), since {now:%Y-%m-%d %H:%M:%S} UTC"
 
 
+def _copy_permissions(folder: os.stat_result, descriptor: int) -> None:
+    """Whoever may write to the folder may lock it, also after a run with sudo."""
+    with contextlib.suppress(OSError):  # another user has made the file, or only root may give it away
+        os.fchmod(descriptor, folder.st_mode & 0o666)
+        os.fchown(descriptor, -1, folder.st_gid)
+        os.fchown(descriptor, folder.st_uid, -1)
+
+
 def _take(path: str, run_id: str, description: str) -> str | None:
     """Returns the description of another run that has the lock. None if this run has it."""
     os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
     with open(os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600), "r+", encoding="utf-8", errors="replace") as file:
-        with contextlib.suppress(PermissionError):  # another user has made the file
-            os.fchmod(file.fileno(), os.stat(os.path.dirname(path)).st_mode & 0o666)  # whoever may write to the folder may lock it
+        _copy_permissions(os.stat(os.path.dirname(path)), file.fileno())
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:

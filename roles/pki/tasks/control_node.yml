@@ -50,6 +50,6 @@
     uses_ca: "{{ sso_certificate_source == 'environment_ca' }}"
     backup_dir: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
     makes_backup: "{{ sso_makes_backup | default(true) | bool }}"
-    always_writes: "{{ _sso_always_writes | default(false) }}"
+    always_writes: "{{ _sso_always_writes | default([]) }}"
   run_once: true
   register: __sso_control_node

@@ -22,6 +22,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 pytestmark = pytest.mark.slow
 CI = {"HOLDFAST_RUNNER": "", "GITLAB_CI": "true"}
 NOT_LASTING = "would not outlast this job of"
+CA, BACKUPS = "changes to the CA", "the backups"
 LOCKED = "another run is changing this environment"
 LOCK = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "tasks_from": "lock"}}
 
@@ -79,14 +80,26 @@ def test_job_may_apply_the_inventory_with_the_files_of_a_checkout_and_writes_not
     before = sorted(place.glob("control/**/*"))
     code, printed = run(place, first_play_of(place, "site"), **CI)
     assert (code, sorted(place.glob("control/**/*"))) == (0, before)
-    assert "other runs are not locked out" in printed
+    assert "other jobs are not locked out" in printed
 
 
-@pytest.mark.parametrize("playbook", ["rotate_secret", "rotate_ca", "undo_rotate_ca", "remove_server", "recover", "backup_environment"])
-def test_job_may_not_change_the_files_of_a_checkout(place: pathlib.Path, playbook: str) -> None:
+@pytest.mark.parametrize(
+    ("playbook", "written"),
+    [
+        ("rotate_secret", [BACKUPS]),
+        ("backup_environment", [BACKUPS]),
+        ("rotate_ca", [CA]),
+        ("undo_rotate_ca", [CA]),
+        ("remove_server", [CA]),
+        ("remove_server -e sso_rotate=true", [CA, BACKUPS]),
+        ("recover", [CA, BACKUPS]),
+    ],
+)
+def test_job_may_not_change_the_files_of_a_checkout(place: pathlib.Path, playbook: str, written: list[str]) -> None:
     add_files(place)
-    code, printed = run(place, first_play_of(place, playbook), **CI)
-    assert code == 2 and f"the backups {NOT_LASTING}" in printed
+    name, *options = playbook.split()
+    code, printed = run(place, first_play_of(place, name), *options, **CI)
+    assert (code, [what for what in (CA, BACKUPS) if f"{what} {NOT_LASTING}" in printed]) == (2, written)
 
 
 def test_actions_refuse_by_themselves_if_roles_are_used_without_the_playbooks(place: pathlib.Path) -> None:
@@ -120,6 +133,7 @@ def test_second_run_is_refused_with_the_name_of_the_first_unless_it_only_checks(
             assert code == 2 and LOCKED in printed and f"holding.json (process {first.pid} " in printed
             assert run(place, playbook, "--check")[0] == 0
         assert run(place, "lock.json", "-e", "sso_pki_dir=other")[0] == 0
+        assert LOCKED in run(place, "lock.json", **CI)[1]  # a job on the same machine
     with (place / "control/.lock").open() as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         assert file.read() == ""
@@ -130,6 +144,17 @@ def test_lock_ends_with_a_killed_run_that_nobody_has_waited_for(place: pathlib.P
         first.kill()
         code, printed = run(place, "holdfast.sso.control_node")
         assert code == 0 and "not locked out" not in printed
+
+
+def test_lock_file_gets_the_owner_and_the_permissions_of_its_folder(place: pathlib.Path) -> None:
+    """Otherwise, after one run with sudo, no run of the folder's owner could take the lock."""
+    owner = (4711, 4712) if os.geteuid() == 0 else (os.geteuid(), max(os.getgroups(), default=os.getegid()))
+    (place / "control").mkdir()
+    (place / "control").chmod(0o770)
+    os.chown(place / "control", *owner)
+    assert run(place, write_play(place, "lock.json", LOCK))[0] == 0
+    made = (place / "control/.lock").stat()
+    assert (made.st_uid, made.st_gid, made.st_mode & 0o777) == (*owner, 0o660)
 
 
 def test_folder_that_cannot_have_a_lock_is_reported_and_stops_no_run(place: pathlib.Path) -> None:
