@@ -278,6 +278,9 @@ releases:
           from them.
         - ssod - recognize PgBouncer's transaction mode also if it resets each session,
           or if all connections are opened at the same moment.
+        - ssod - send a request to another server again if that server has just closed
+          the connection. After a reload of the master, a server could count as detached
+          for a second.
         - ssod - the master can encrypt as soon as it has answered the verification
           of the first backup, also if its disk is slow.
         - ssod - the next step in refusals and on the status page fits the cause,

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from functools import partial
 from pathlib import Path
 
+import httpcore
 import pytest
 from pki import Authority
 from waiting import LIMIT
@@ -30,24 +33,67 @@ async def _serve(ended: asyncio.Queue[int], reader: asyncio.StreamReader, writer
     ended.put_nowait(answered)
 
 
+@asynccontextmanager
+async def _peer(directory: Path, serve: Callable[..., Awaitable[None]]) -> AsyncIterator[Callable[[], Awaitable[bytes]]]:
+    """Run a server, and yield a function that sends it a request."""
+    authority = Authority()
+    certificate, key = authority.issue(directory, "s1")
+    files = TlsConfig(str(certificate), str(key), str(authority.write(directory / "ca.pem")))
+    server = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=create_server_tls_context(files))
+    address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+    record = ServerRecord("s1", address, False, None, None, None, None, None, None)
+    pools = PeerConnectionPools(create_client_tls_context(files))
+
+    async def ask() -> bytes:
+        return (await pools.request(record, "GET", f"https://{address}/", extensions={"sni_hostname": "s1"})).content
+
+    try:
+        yield ask
+    finally:
+        await pools.close()
+        server.close()
+
+
 def test_an_idle_connection_is_closed_without_another_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(peer_pools, "IDLE_SECONDS", 0.2)
-    authority = Authority()
-    certificate, key = authority.issue(tmp_path, "s1")
-    files = TlsConfig(str(certificate), str(key), str(authority.write(tmp_path / "ca.pem")))
 
     async def scenario() -> int:
         ended: asyncio.Queue[int] = asyncio.Queue()
-        server = await asyncio.start_server(partial(_serve, ended), "127.0.0.1", 0, ssl=create_server_tls_context(files))
-        address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
-        record = ServerRecord("s1", address, False, None, None, None, None, None, None)
-        pools = PeerConnectionPools(create_client_tls_context(files))
-        for _ in range(2):
-            response = await pools.request(record, "GET", f"https://{address}/", extensions={"sni_hostname": "s1"})
-            assert response.content == b"ok"
-        answered = await asyncio.wait_for(ended.get(), LIMIT)
-        await pools.close()
-        server.close()
-        return answered
+        async with _peer(tmp_path, partial(_serve, ended)) as ask:
+            assert [await ask(), await ask()] == [b"ok", b"ok"]
+            return await asyncio.wait_for(ended.get(), LIMIT)
 
     assert asyncio.run(scenario()) == 2
+
+
+@pytest.mark.parametrize(
+    ("answers", "limit", "is_answered"),
+    [([1, 1], LIMIT, True), ([1, 0], LIMIT, False), ([1], -1, False)],
+    ids=["it is sent again", "not after a new connection has failed too", "not after a long wait"],
+)
+def test_a_request_on_a_connection_that_the_server_is_closing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, answers: list[int], limit: float, is_answered: bool
+) -> None:
+    """`answers` has, for each connection, how many requests the server answers. It closes the connection at the next one."""
+    monkeypatch.setattr(peer_pools, "RESEND_WITHIN", limit)
+    connections: list[asyncio.StreamWriter] = []
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        connections.append(writer)
+        for _ in range(answers[len(connections) - 1]):
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(ANSWER)
+        await reader.read(1000)
+        writer.close()
+
+    async def scenario() -> None:
+        async with _peer(tmp_path, serve) as ask:
+            assert await ask() == b"ok"
+            if is_answered:
+                assert await ask() == b"ok"
+            else:
+                with pytest.raises(httpcore.RemoteProtocolError):
+                    await ask()
+
+    asyncio.run(scenario())
+    assert len(connections) == len(answers)

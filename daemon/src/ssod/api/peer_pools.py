@@ -4,6 +4,7 @@ import asyncio
 import socket
 import ssl
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
@@ -20,6 +21,9 @@ sys.modules.setdefault("sniffio", None)  # type: ignore[arg-type]
 PEER_CONNECT_TIMEOUT = 2.0
 # An idle connection is closed after this time (seconds).
 IDLE_SECONDS = 5.0
+# A server closes its idle connections when it reloads, perhaps just as a request is sent on one. Such a request fails within this
+# time (seconds), and is sent again. All requests between servers may be repeated.
+RESEND_WITHIN = 1.0
 
 # A master whose host has lost power sends nothing at all. The kernel probes the connection after 4 s of silence, and gives up 4 s
 # later.
@@ -70,18 +74,29 @@ class _PeerConnectionPool:
             network_backend=network,
         )
         self._active_requests = 0
+        self._is_closed = False
         self._expiry: asyncio.TimerHandle | None = None
         self._closing: asyncio.Task[None] | None = None
 
     async def request(self, *args: Any, **kwargs: Any) -> httpcore.Response:
         self._active_requests += 1
         try:
-            return await self._connections.request(*args, **kwargs)
+            return await self._send(*args, **kwargs)
         finally:
             self._active_requests -= 1
             if self._expiry is not None:
                 self._expiry.cancel()
             self._expiry = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._close_idle)
+
+    async def _send(self, *args: Any, **kwargs: Any) -> httpcore.Response:
+        deadline = time.monotonic() + RESEND_WITHIN
+        while True:
+            is_reused = any(connection.is_idle() for connection in self._connections.connections)
+            try:
+                return await self._connections.request(*args, **kwargs)
+            except (httpcore.RemoteProtocolError, httpcore.ReadError, httpcore.WriteError):
+                if not is_reused or self._is_closed or time.monotonic() > deadline:
+                    raise
 
     def _close_idle(self) -> None:
         """Close idle connections. The pool itself does it only at its next request."""
@@ -89,6 +104,7 @@ class _PeerConnectionPool:
             self._closing = asyncio.create_task(self._connections.aclose())
 
     async def close(self) -> None:
+        self._is_closed = True
         if self._expiry is not None:
             self._expiry.cancel()
         await self._connections.aclose()
