@@ -288,10 +288,11 @@ def test_blocked_database_call_times_out() -> None:
 
 def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
     """The database answers, so this does not count as silence, which would close all connections."""
-    release = threading.Event()
+    queued, release = threading.Event(), threading.Event()
     silent: list[float] = []
 
     def wait_for_lock() -> None:
+        queued.wait()
         raise TableLocked("the SSO database is locked", next_step="see who holds the lock")
 
     def late(seconds: float) -> OSError:
@@ -299,8 +300,10 @@ def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
         return OSError()
 
     async def scenario() -> None:
-        executor = BlockingExecutor(1, 0.1, late)
-        answers = await asyncio.gather(executor(wait_for_lock), executor(release.wait), executor(list), return_exceptions=True)
+        executor = BlockingExecutor(1, 0.5, late)
+        calls = asyncio.gather(executor(wait_for_lock), executor(release.wait), executor(list), return_exceptions=True)
+        asyncio.get_running_loop().call_soon(queued.set)  # after the three calls have begun
+        answers = await calls
         release.set()
         executor.close()
         assert [getattr(each, "next_step", None) for each in answers] == ["see who holds the lock"] * 3

@@ -112,7 +112,8 @@ def test_ca_is_replaced_without_a_failed_handshake(fleet: Fleet, tmp_path: Path)
     assert pids == [server.process.pid for server in servers if server.process is not None]
     assert all(server.status()["can_encrypt"] for server in servers)
     stale = old.issue(tmp_path, "m2")
-    with pytest.raises(OSError, match=r"alert|certificate|closed"):
+    # TLS 1.3 refuses a client only after the handshake, so the alert may be lost with the connection.
+    with pytest.raises(OSError, match=r"alert|certificate|closed|reset by peer|Broken pipe|EOF occurred"):
         fleet["m1"].exchange("GET", "/v1/health", files=stale)
 
 
