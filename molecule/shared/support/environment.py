@@ -78,7 +78,16 @@ class RunningPlaybook:
             raise HostError(f"the playbook ended too early: {self.output[-3000:]}")
 
     def wait_for_output(self, text: str, times: int = 1) -> None:
-        wait_for(lambda: self.output.count(text) >= times or self.require_running(), f"the playbook prints {text!r}", interval=0.01)
+        """A playbook may take long to get there. So the time limit begins again whenever it prints something."""
+        size = 0
+
+        def has_printed() -> bool:
+            self.require_running()
+            return self.log.stat().st_size > size
+
+        while self.output.count(text) < times:
+            wait_for(has_printed, f"the playbook goes on to {text!r}", interval=0.01)
+            size = self.log.stat().st_size
         self.require_running()
 
     def log_tasks(self) -> None:
