@@ -271,6 +271,9 @@ releases:
           to another environment.
         - ssod - each reload names the sections of ``ssod.toml`` that differ from
           those in use, and so need a restart.
+        - ssod - if a server freezes or loses its power during a write, the writes
+          of other servers wait for up to 3 s. Before, they could fail with a lock
+          timeout, and the master's lease could run out.
         - ssod - ignore the change notifications of other environments in the same
           database, and do not wait for their migrations.
         - ssod - keep every master secret until it is pruned. A master with an older

@@ -11,7 +11,9 @@ from postgres import Postgres
 from sqlalchemy import text
 from waiting import report_seconds
 
-from ssod.db.database import Database
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
+from ssod.db.database import ConnectionLost, Database
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.servers import ServerRepository
@@ -113,3 +115,23 @@ def test_error_for_a_missing_database_contains_no_password(postgres: Postgres) -
         database.dispose()
     assert "nothing" in refusal.value.detail
     assert "canary-password" not in refusal.value.detail
+
+
+@pytest.mark.slow
+def test_write_succeeds_while_a_frozen_server_holds_the_lock(database: Database) -> None:
+    """The database ends the frozen server's transaction before the other server stops waiting."""
+    frozen = Database(create_database_engine(database.engine.url.render_as_string(hide_password=False)))
+    try:
+        with pytest.raises(ConnectionLost), frozen.transaction() as connection:
+            connection.execute(text("UPDATE environment SET epoch = 9"))
+            assert EnvironmentRepository(database).activate_master("m1", 0, None) == 1
+    finally:
+        frozen.dispose()
+    assert EnvironmentRepository(database).read().epoch == 1
+
+
+def test_lock_of_a_frozen_server_ends_before_the_lease_of_the_master(database: Database) -> None:
+    """The master needs the lock to renew its lease."""
+    with database.read_only_connection() as connection:
+        limit = connection.scalar(text("SELECT setting::int FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'"))
+    assert DB_POLL_INTERVAL_MASTER + limit / 1000 < MASTER_LEASE_SECONDS

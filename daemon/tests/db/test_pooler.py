@@ -48,7 +48,7 @@ def open_pooled(cluster: Postgres, authority: Authority) -> Iterator[Opener]:
         yield start
 
 
-@pytest.mark.parametrize(("no_timeouts", "expected"), [(False, ["5000", "4000", "5000"]), (True, ["0", "0", "0"])])
+@pytest.mark.parametrize(("no_timeouts", "expected"), [(False, ["3000", "4000", "5000"]), (True, ["0", "0", "0"])])
 def test_session_has_the_time_limits_of_ssod(
     cluster: Postgres, open_pooled: Opener, no_timeouts: bool, expected: list[str]
 ) -> None:

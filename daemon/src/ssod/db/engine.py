@@ -22,9 +22,9 @@ from ssod.db.search_path import PG_SCHEMA_INFO_KEY, AmbiguousSchema, select_post
 # Matches the part of a URL before its parameters, if it has no password.
 _PASSWORDLESS_URL_PATTERN = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
 
-# Time limits in the database itself (milliseconds): if the host of an SSO server goes down during a transaction, its locks must end
-# soon.
-_SESSION_TIMEOUTS = {"statement_timeout": 5000, "lock_timeout": 4000, "idle_in_transaction_session_timeout": 5000}
+# Time limits in the database itself (milliseconds). If an SSO server freezes or goes down during a transaction, the last one ends
+# its locks. That must happen before other servers stop waiting for them, and before the master's lease runs out.
+_SESSION_TIMEOUTS = {"statement_timeout": 5000, "lock_timeout": 4000, "idle_in_transaction_session_timeout": 3000}
 # For a new or restored database that no server uses yet: no time limits, not even those that its administrators have set.
 _NO_SESSION_TIMEOUTS = dict.fromkeys(_SESSION_TIMEOUTS, 0)
 _SESSION_KEEPALIVES = {"tcp_keepalives_idle": 5, "tcp_keepalives_interval": 2, "tcp_keepalives_count": 2, "tcp_user_timeout": 6000}

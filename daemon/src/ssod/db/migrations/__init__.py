@@ -84,6 +84,7 @@ def upgrade_in_transaction(connection: Connection, target: str = "head", *, stop
         # Remove the time limit for statements, because a change of a large table may take minutes. Keep the limit for locks,
         # because the SSO servers may have to wait while this transaction waits for a lock.
         connection.execute(text("SET LOCAL statement_timeout = 0"))
+        connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = '10s'"))  # a busy host loads Alembic slowly
     stored = read_stored_schema_version(connection)
     if stored.revision == target or (target == "head" and not _needs_upgrade(connection, stored, stopped)):
         return False
