@@ -294,6 +294,7 @@ releases:
           check that a ``search_path`` in ``sso_database_url`` names the schema that
           has your tables. If it is unclear which tables are meant, ``ssod`` and ``ssoctl
           database migrate`` refuse, and say what to set (docs/reference/configuration.md).
+        - ssod - with SQLite, no longer crash now and then while stopping.
         - ssod - with automatic takeovers, replace a master that cannot hand out the
           keyring, for example because its certificate has expired or its address
           has changed.

@@ -144,11 +144,12 @@ class SqliteChangeListener:
         assert database.engine.url.database is not None  # noqa: S101  the configuration gives a path
         # No time limit is needed, because in WAL mode, writers do not block readers.
         self._connection = sqlite3.connect(database.engine.url.database, timeout=0, isolation_level=None, check_same_thread=False)
+        self._connection_lock = threading.Lock()  # closing the connection during a statement would crash the process
         self._counter = self._read_counter()
         self._last_poll = (self._counter, self._counter)
 
     def _read_counter(self) -> int:
-        with closing(self._connection.execute("PRAGMA user_version")) as answer:
+        with self._connection_lock, closing(self._connection.execute("PRAGMA user_version")) as answer:
             return int(answer.fetchone()[0])
 
     def descriptor(self) -> None:
@@ -176,5 +177,9 @@ class SqliteChangeListener:
         return announced.changes
 
     def close(self) -> None:
-        # `close` waits for a running check, which may hang because of the disk. So close the connection in a thread.
-        threading.Thread(target=self._connection.close, daemon=True).start()
+        # A running poll may hang because of the disk, so wait for it in a thread.
+        threading.Thread(target=self._close_after_poll, daemon=True).start()
+
+    def _close_after_poll(self) -> None:
+        with self._connection_lock:
+            self._connection.close()
