@@ -60,7 +60,8 @@ def test_audit_lines_deleted_during_a_downtime_are_reported(fleet: Callable[...,
     (m1.root / "audit.anchor").unlink()
     m1.start()
     wait_for(lambda: m1.status()["can_encrypt"], "it can encrypt again")
-    assert f"it ends with line 2, and the SSO database knows of line {known}" in m1.log.read_text()
+    warning = f"it ends with line 2, and the SSO database knows of line {known}"
+    wait_for(lambda: warning in m1.log.read_text(), "the missing lines are logged")
     m1.encrypt(b"value")
     restart(m1, signal.SIGTERM)
     finished = verify(m1)

@@ -118,7 +118,7 @@ def test_deleted_audit_log_is_recreated_and_reported(fleet: Callable[..., Fleet]
     server.encrypt(b"value")
     lines = [json.loads(line) for line in server.audit.read_bytes().splitlines()]
     assert [(line["sequence"], line["act"]) for line in lines] == [(known + 1, AUDIT_ACTION_LOG_CUT), (known + 2, "encrypt")]
-    assert f"ssod knows of line {known}" in server.log.read_text()
+    wait_for(lambda: f"ssod knows of line {known}" in server.log.read_text(), "the deletion is logged")
     assert reported_health(server) == HEALTHY
 
 

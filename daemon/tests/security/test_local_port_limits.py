@@ -16,7 +16,7 @@ from api_requests import acting_as
 from databases import create_schema
 from pki import Authority
 from servers import OWN_USER, Server
-from waiting import LIMIT
+from waiting import LIMIT, wait_for
 
 from ssod.config import read_config_file
 from ssod.errors import ConfigurationRefused
@@ -95,7 +95,8 @@ def test_server_says_that_another_program_has_the_port(tmp_path: Path, authority
     with socket.create_server(("127.0.0.1", port)) as other:
         try:
             server.start()
-            assert f"is not served at 127.0.0.1:{port}: Address already in use" in server.log.read_text()
+            warning = f"is not served at 127.0.0.1:{port}: Address already in use"
+            wait_for(lambda: warning in server.log.read_text(), "the taken port is logged")
             with socket.create_connection(("127.0.0.1", port), LIMIT) as client, other.accept()[0] as accepted:
                 client.sendall(b"a value")
                 assert accepted.recv(100) == b"a value"

@@ -147,7 +147,8 @@ def test_server_starts_without_the_page_if_its_port_is_taken(healthy: Fleet, tmp
     other.config.write_text(other.config.read_text().replace(str(page_port(other)), str(page_port(m1))))
     try:
         other.start()
-        assert f"the status page is not served at 127.0.0.1:{page_port(m1)}: " in other.log.read_text()
+        warning = f"the status page is not served at 127.0.0.1:{page_port(m1)}: "
+        wait_for(lambda: warning in other.log.read_text(), "the taken port is logged")
         assert get_page(m1, "/v1/page")[1]["status"]["server"]["name"] == "m1"
         other.enrol(through=m1)
         wait_for(lambda: other.status()["can_decrypt"], "s8 can decrypt")
