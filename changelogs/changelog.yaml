@@ -267,6 +267,9 @@ releases:
         - ssod - after a restore of the database, never encrypt with a retired secret,
           and keep refusing revoked certificates. If the database has lost a rotation,
           servers refuse to encrypt with ``database-rolled-back`` until it is repaired.
+        - ssod - close a connection to PostgreSQL at once if its login takes too long.
+          Before, the abandoned attempts of many servers could use up the connections
+          of a slow database, and keep it from recovering.
         - ssod - do not overwrite a sealed copy that has other secrets, or that belongs
           to another environment.
         - ssod - each reload names the sections of ``ssod.toml`` that differ from

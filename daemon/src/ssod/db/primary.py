@@ -7,6 +7,7 @@ PostgreSQL announced before a failover. So ask each host with a query.
 import select
 import socket
 import time
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -75,6 +76,9 @@ def _connect_to_host(arguments: tuple[Any, ...], attempt: Parameters, *, may_be_
     try:
         connection = psycopg.connect(*arguments, **attempt)
     except psycopg.errors.ConnectionTimeout as error:  # the only error that does not name the host
+        # The driver leaves the unfinished connection in a reference cycle. Until the next garbage collection, it would occupy
+        # one of the database's connections.
+        traceback.clear_frames(error.__traceback__)
         raise psycopg.OperationalError(_failure(attempt, error)) from None
     try:
         is_standby = _is_in_recovery(connection, float(attempt.get("connect_timeout") or 0) or DEFAULT_FIRST_QUERY_TIMEOUT)
