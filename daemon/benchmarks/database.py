@@ -35,13 +35,14 @@ SCALE = 10
 CLIENTS = 4
 STATEMENTS = 7  # in one transaction of pgbench, with BEGIN and END
 APPLICATIONS = 10
-# The servers need this time to notice the lost connection, connect to the other database, and read there what they keep copies of.
-SETTLE_SECONDS = 6.0
+# After they have connected to the other database, the servers need this time to read there what they keep copies of.
+SETTLE_SECONDS = 4.0
 PARALLEL_STARTS = 6
 
 # Settings of both databases. They prevent background work, which would slow down some runs but not others.
 _SETTINGS = ("max_connections=400", "shared_buffers=512MB", "autovacuum=off", "checkpoint_timeout=1h", "max_wal_size=8GB")
 _FLEET = "SELECT pid FROM pg_stat_activity WHERE application_name = 'ssod'"
+_LISTENERS = f"{_FLEET} AND query LIKE 'LISTEN %'"  # one for each server
 # The number of transactions, and the number of statements. pg_stat_statements does not count the empty statement with which
 # SQLAlchemy tests a pooled connection, so one statement is added for each transaction.
 _ACTIVITY_QUERY = """
@@ -65,6 +66,12 @@ class Database(Postgres):
         self._settings += _SETTINGS
         if of is not None:  # load pg_stat_statements only in the copy, because it would slow down pgbench
             self._settings.append("shared_preload_libraries=pg_stat_statements")
+
+    def pin(self, cpu: int) -> None:
+        pin(self.process_ids()[0], cpu)  # first the main process, because new children inherit its CPU
+        for child in self.process_ids()[1:]:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has just ended
+                pin(child, cpu)
 
     def rows(self, question: str) -> list[tuple[int, ...]]:
         with psycopg.connect(host=str(self.directory), port=self.port, dbname="postgres", user=SUPERUSER) as connection:
@@ -129,16 +136,18 @@ class Site:
 
     def lead_to_primary(self, attached: bool) -> None:
         to, off = (self._primary, self._copy) if attached else (self._copy, self._primary)
-        self._address.move_to(to.port)
-        time.sleep(SETTLE_SECONDS)  # nothing reports when all servers have read what they need first
 
         def moved() -> bool:
             with contextlib.suppress(psycopg.OperationalError):  # too many connections at once, on a slow machine
-                return len(to.rows(_FLEET)) > self._count and not off.rows(_FLEET)
+                return len(to.rows(_LISTENERS)) > self._count and not off.rows(_FLEET)
             return False
 
-        # A slow machine needs longer. The servers try again until they are connected.
+        # On the CPU of the servers, the copy would be too slow for all their logins. pgbench does not need its CPU now.
+        self._copy.pin(SERVER_CPU)
+        self._address.move_to(to.port)
         wait_for(moved, "all servers use the other database", 90)
+        time.sleep(SETTLE_SECONDS)  # nothing reports when all servers have read what they need first
+        self._copy.pin(LOAD_CPU)
 
     def run(self, seconds: float) -> Run:
         fleet = self._fleet_cpu()
