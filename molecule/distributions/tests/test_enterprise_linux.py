@@ -7,6 +7,7 @@ import json
 import pytest
 from support.environment import Environment
 from support.hosts import PROJECT
+from support.report import Report
 
 pytestmark = pytest.mark.order(-1)
 
@@ -54,7 +55,7 @@ def test_postgresql_and_the_open_ports_survive_a_reboot(env: Environment) -> Non
     assert env.run_playbook("site", "--check").changes == []
 
 
-def test_a_server_on_el_10_is_added_and_promoted(env: Environment) -> None:
+def test_a_server_on_el_10_is_added_and_promoted(env: Environment, report: Report) -> None:
     inventory = env.state / "with-s2.json"
     inventory.write_text(json.dumps({"sso_standbys": {"hosts": {"s2": {}}}}))
     with env.using(inventories=[inventory, *env.inventories]):
@@ -63,15 +64,15 @@ def test_a_server_on_el_10_is_added_and_promoted(env: Environment) -> None:
         assert refusal.changed == 0
         in_wrong_zone = env.run_failing_playbook("add_server", "-e", "sso_new_server=s2", "-e", "sso_firewalld_zone=internal")
         assert "m1, m2 cannot reach port 7443/tcp of s2" in in_wrong_zone.text
-        env.run_playbook("add_server", "-e", "sso_new_server=s2")
-        env.run_playbook("promote_master", "-e", "sso_new_master=s2")
+        report.seconds("add_server", env.run_playbook("add_server", "-e", "sso_new_server=s2").seconds)
+        report.seconds("promote_master", env.run_playbook("promote_master", "-e", "sso_new_master=s2").seconds)
         env.wait_until_healthy(["m1", "m2", "s2"])
         assert env.master() == "s2"
         env.run_playbook("promote_master", "-e", "sso_new_master=m1")
         env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no")
 
 
-def test_a_dump_from_el_9_is_proved_there_and_recovered_to_el_10(env: Environment) -> None:
+def test_a_dump_from_el_9_is_proved_there_and_recovered_to_el_10(env: Environment, report: Report) -> None:
     env.api("m1", "PUT", "/v1/applications/payroll", {"enabled": True, "users": ["group:sso-admins"], "fields": [{"name": "password", "masked": True}]})
     env.api("m1", "PUT", "/v1/applications/payroll/config/in", {"properties": {"password": "from EL 9"}})
     env.run_playbook("backup_environment")
@@ -87,5 +88,5 @@ def test_a_dump_from_el_9_is_proved_there_and_recovered_to_el_10(env: Environmen
     inventory = env.state / "elsewhere.json"
     inventory.write_text(json.dumps({group: {"hosts": {"r1": variables}} for group in ("sso_database", "sso_servers")}))
     with env.using(inventories=[inventory]):
-        env.run_playbook("recover")
+        report.seconds("recover", env.run_playbook("recover").seconds)
     assert env.api("r1", "GET", "/v1/applications/payroll/config/in?reveal=true")["properties"] == {"password": "from EL 9"}
