@@ -22,7 +22,7 @@ PACKAGE = "seaweedfs=4.18=hfc2019e_0"
 SHA256 = "a2493e2560472d9ff5db5b1f46f6ce1ebbd3ac6fd9341a4e541b5da903ca4817"
 UNIT = """[Service]
 ExecStart=/usr/local/bin/weed server -dir=/var/lib/weed -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=32 \\
-  -s3 -s3.ip.bind={address} -s3.port={port} -s3.port.iceberg=0 -s3.config=/root/s3.json
+  -s3 -s3.ip.bind={address} -s3.port={port} -s3.port.iceberg=0 -s3.config=/etc/weed-s3.json
 StateDirectory=weed
 """
 NO_DELETING = {
@@ -51,7 +51,7 @@ def start_s3(env: Environment) -> dict[str, dict[str, str]]:
         user: [f"{right}:{bucket}" for right in ("Read", "Write", "List")] for user, bucket in (("s3", "snapshots"), ("append", "archive"))
     }
     users = [{"name": user, "credentials": [{"accessKey": user, "secretKey": keys[user]}], "actions": rights[user]} for user in keys]
-    env.ssh(HOST, "cat >/root/s3.json", stdin=json.dumps({"identities": users}).encode())
+    env.ssh(HOST, "umask 077 && cat >/etc/weed-s3.json", stdin=json.dumps({"identities": users}).encode())
     env.ssh(HOST, "cat >/usr/local/bin/weed && chmod 0755 /usr/local/bin/weed", stdin=fetch_seaweedfs())
     env.ssh(HOST, "cat >/etc/systemd/system/weed.service", stdin=UNIT.format(address=env.address(HOST), port=PORT).encode())
     # Without this route, the host reaches only the other test hosts.
@@ -73,9 +73,9 @@ def start_s3(env: Environment) -> dict[str, dict[str, str]]:
 def start_sftp(env: Environment) -> dict[str, dict[str, str]]:
     """Returns the remote of a user who can run no commands."""
     env.ssh(HOST, "useradd --create-home --password '*' keeper && runuser -u keeper -- mkdir /home/keeper/.ssh /home/keeper/snapshots")
-    env.ssh(HOST, "ssh-keygen -q -t ed25519 -N '' -f /root/keeper")
-    env.ssh(HOST, """echo "restrict,command=\\"internal-sftp\\" $(cat /root/keeper.pub)" >/home/keeper/.ssh/authorized_keys""")
-    key = env.ssh(HOST, "cat /root/keeper").replace("\n", "\\n")
+    env.ssh(HOST, "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/keeper")
+    env.ssh(HOST, """echo "restrict,command=\\"internal-sftp\\" $(cat /etc/ssh/keeper.pub)" >/home/keeper/.ssh/authorized_keys""")
+    key = env.ssh(HOST, "cat /etc/ssh/keeper").replace("\n", "\\n")
     return {"sftp": {"type": "sftp", "host": env.address(HOST), "user": "keeper", "key_pem": key, "shell_type": "none"}}
 
 
