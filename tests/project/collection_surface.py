@@ -1,5 +1,7 @@
 """Lists everything that playbooks and inventories can rely on: modules, lookups, filters, roles, playbooks, alerts, and the cluster's resource agent.
 
+A plugin whose name begins with `_` is private, and is not listed.
+
 PYTHONPATH=collections python tests/project/collection_surface.py   prints the list
 """
 
@@ -41,8 +43,24 @@ def surface() -> Surface:
         "ocf:holdfast:sso-master": list(_agent_interface()),
     }
     runtime = _read(PROJECT / "meta/runtime.yml")
-    interfaces.update({f"module_defaults group/{NAME}{group}": modules for group, modules in runtime["action_groups"].items()})
+    for group, modules in runtime["action_groups"].items():
+        interfaces[f"module_defaults group/{NAME}{group}"] = [name for name in modules if not is_private(name)]
     return with_redirects(interfaces, runtime.get("plugin_routing", {}))
+
+
+def is_private(plugin: str) -> bool:
+    return plugin.startswith("_")
+
+
+def short_descriptions() -> dict[str, str]:
+    """The summary of each module, lookup and filter, including the private ones. The keys are like `module application`."""
+    summaries = {}
+    for kind, directory in (("module", "modules"), ("lookup", "lookup"), ("filter", "filter")):
+        for path in (PROJECT / "plugins" / directory).glob("*.*"):
+            if path.suffix == ".yml" or (path.suffix == ".py" and "\nDOCUMENTATION = " in path.read_text()):
+                texts = _read(path) if path.suffix == ".yml" else _documentation(path)
+                summaries[f"{kind} {path.stem}"] = texts["DOCUMENTATION"]["short_description"]
+    return summaries
 
 
 def with_redirects(interfaces: Surface, routing: dict[str, Any]) -> Surface:
@@ -81,6 +99,8 @@ def _filters() -> Surface:
         module = importlib.import_module(f"ansible_collections.{NAME}plugins.filter.{path.stem}")
         assert path.samefile(str(module.__file__)), f"{module.__file__} belongs to another copy of the collection"
         for name, function in module.FilterModule().filters().items():
+            if is_private(name):
+                continue
             sidecar = path.with_name(f"{name}.yml")
             texts = _read(sidecar) if sidecar.exists() else _documentation(path)
             interfaces[f"filter {name}"] = [*filter_arguments(function), *_options(texts["DOCUMENTATION"]["options"]), *_return_values(texts["RETURN"])]

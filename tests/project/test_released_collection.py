@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 import typing as t
 from pathlib import Path
@@ -17,6 +18,23 @@ from comparison import RELEASES, check, find_breaks
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 def test_collection_keeps_every_released_interface(release: Path) -> None:
     check(release / "collection.json", collection_surface.surface())
+
+
+def test_private_plugins_are_not_recorded_as_interfaces() -> None:
+    surface = collection_surface.surface()
+    names = [place.split()[-1] for place in surface] + surface["module_defaults group/holdfast.sso.sso"]
+    assert [name for name in names if name.startswith("_")] == []
+
+
+def test_a_plugin_says_that_it_is_private_exactly_if_its_name_begins_with_an_underscore() -> None:
+    summaries = collection_surface.short_descriptions()
+    assert {plugin for plugin, summary in summaries.items() if summary.startswith("Private: ")} == {plugin for plugin in summaries if " _" in plugin}
+
+
+def test_a_new_plugin_for_the_roles_is_private() -> None:
+    released = {place for release in RELEASES for place in json.loads((release / "collection.json").read_text())}
+    internal = {plugin for plugin, summary in collection_surface.short_descriptions().items() if summary.startswith("Internal")}
+    assert internal - released == set()
 
 
 def filter_surface(function: t.Callable[..., t.Any], name: str = "join") -> dict[str, list[str]]:

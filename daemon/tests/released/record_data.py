@@ -71,6 +71,8 @@ MAPPINGS: dict[str, Any] = {
     "gateway/certificate:alice": {"external_id": "shared", "position": 2, "credentials": {"password": "of a group"}},
     "hosts/certificate:h1": {"external_id": "h1$", "credentials": {"password": "of a host"}},
 }
+# The first version of billing/test.
+REPLACED = {"host": "db0.example.com", "password": "replaced"}
 REVOKED = "5e" * 32
 AUTOMATIC = 'promotion = "automatic"\ntakeover_after = 6.0\ntakeover_rank = {rank}'
 
@@ -84,6 +86,7 @@ def put(server: Server, kind: str, values: dict[str, Any]) -> None:
 def fill(server: Server) -> None:
     for name, application in APPLICATIONS.items():
         server.ok("PUT", f"/v1/applications/{name}", application)
+    put(server, "config", {"billing/test": {"properties": REPLACED}})
     put(server, "config", {name: {"properties": properties} for name, properties in CONFIGS.items()})
     put(server, "mappings", MAPPINGS)
     put(server, "mappings", {"erp/certificate:dave": {"external_id": "D1", "credentials": {"password": "of dave"}}})
@@ -122,9 +125,9 @@ def ssoctl(server: Server, *words: str | Path) -> None:
     subprocess.run([sys.executable, "-m", "ssod.cli", "--socket", server.socket, *words], check=True)
 
 
-def join(server: Server) -> None:
+def join(server: Server, master: Server) -> None:
     server.start()
-    server.enrol()
+    server.enrol(through=master)
     wait_for(lambda: server.status()["can_encrypt"], f"{server.name} can encrypt")
 
 
@@ -133,7 +136,7 @@ def take_over(server: Server, database: str) -> dict[str, Any]:
     lost = Server(server.root.parent, server.authority, "m2", database)
     lost.configure("master", AUTOMATIC.format(rank=2))
     try:
-        join(lost)
+        join(lost, server)
         wait_for(lambda: server.ok("GET", "/v1/master/candidates")["candidates"][0]["after"], "m2 has reported as a standby")
         lost.ok("POST", "/v1/master/activate", {})
         wait_for(lambda: server.status()["master"] == "m2" and server.status()["can_encrypt"], "m1 follows m2")
@@ -169,7 +172,7 @@ def keep_sealed_cache(server: Server, database: str, kept: Path) -> dict[str, An
     plain = Server(server.root.parent, server.authority, "s1", database, may_become_master=False)
     plain.configure("sealing", 'provider = "file"\ncache_max_age = 86400.0')
     try:
-        join(plain)
+        join(plain, server)
         wait_for(lambda: plain.status()["sealing"]["cache"]["vouched_at"], "s1 has written its cache")
         cache: dict[str, Any] = plain.status()["sealing"]["cache"]
     finally:
@@ -186,6 +189,11 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     (kept / "identity").write_text(f"# test data\n{identity}\n")
     (kept / "passphrase").write_text(f"{PASSPHRASE}\n")
     for_identity = {"recipients": [str(identity.to_public())]}, {"identity": str(identity)}
+    key_file = server.root / "snapshot-key.json"
+    key_file.write_text(json.dumps({"format": "holdfast snapshot key 1", **for_identity[0]}))
+    key_file.chmod(0o600)
+    with server.config.open("a") as configuration:
+        configuration.write(f'[snapshots]\nenvironment = "harbour"\nkey_file = "{key_file}"\n')
 
     server.start()
     server.enrol()
@@ -221,6 +229,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     cache = keep_sealed_cache(server, database, kept)
 
     ssoctl(server, "export", "--output", kept / "store")
+    shutil.copy(server.root / "snapshots" / server.ok("POST", "/v1/snapshots", {})["snapshot"], kept / "snapshot")
     alice = server.authority.issue(server.root, "alice")
     status, ticket = server.call("POST", "/v1/applications/erp/tickets", {}, files=alice)
     assert status == 200, ticket
@@ -231,6 +240,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     return {
         "configs": CONFIGS,
         "mappings": MAPPINGS,
+        "replaced": REPLACED,
         "programs": programs,
         "ticket": ticket["ticket"],
         "revoked": REVOKED,
@@ -271,7 +281,7 @@ def record_environment(kept: Path, postgres: Postgres | None) -> None:
         (kept / "ssod.toml").write_text(to_placeholders(server.config.read_text(), server, database))
         state = kept / "state"
         state.mkdir()
-        for pattern in ("audit.anchor", "audit.log*", "instance", "keyring.sealed", "sealing.key"):
+        for pattern in ("audit.anchor", "audit.log*", "instance", "keyring.sealed", "ledger.json", "sealing.key", "snapshot-key.json"):
             for file in server.root.glob(pattern):
                 if file.suffix != ".reserve":  # 16 MB of zeros, reserved for a full disk
                     shutil.copy(file, state)

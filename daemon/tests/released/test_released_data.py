@@ -30,6 +30,8 @@ from ssod.failover.repository import read_standby_reports
 ENVIRONMENTS = [released for release in RELEASES for released in sorted(release.glob("*/"))]
 # The first release was recorded with one server only.
 WITH_STANDBYS = [released for released in ENVIRONMENTS if released.parent.name != "37b3534"]
+# Releases from 0.2.0 on sign their rights, keep old versions and make snapshots.
+WITH_SNAPSHOTS = [released for released in ENVIRONMENTS if (released / "snapshot").exists()]
 
 
 def environment_id(environment: Path) -> str:
@@ -79,11 +81,15 @@ def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> It
     with socket.socket() as closed:
         # Other programs may have the recorded ports now. So give the servers a port that refuses connections.
         closed.bind(("127.0.0.1", 0))
+        address = {"address": f"127.0.0.1:{closed.getsockname()[1]}"}
         with create_engine(database, poolclass=NullPool).begin() as connection:
-            connection.execute(text("UPDATE server SET address = :address"), {"address": f"127.0.0.1:{closed.getsockname()[1]}"})
+            connection.execute(text("UPDATE server SET address = :address"), address)
+            signed = connection.execute(text("SELECT name, may_become_master FROM server WHERE signature IS NOT NULL")).all()
         try:
             server.start()
             wait_for(lambda: server.status()["can_encrypt"], "the master acts, with the keyring that it had sealed")
+            for name, may_become_master in signed:  # the signature covers the address
+                server.ok("PUT", f"/v1/servers/{name}", address | {"may_become_master": bool(may_become_master)})
             yield ReleasedEnvironment(files, server, database, json.loads((files / "contents.json").read_text()))
         finally:
             server.stop()
@@ -101,13 +107,20 @@ def adopt_and_check_rights(server: Server) -> None:
 def released(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
     """An environment after its upgrade, with checked rights. Several tests share it, and must not change its values."""
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
-        adopt_and_check_rights(shared.server)
+        if "check_rights = true" not in shared.server.config.read_text():
+            adopt_and_check_rights(shared.server)
         yield shared
         assert shared.server.ok("GET", "/v1/status")["rights"]["rejected"] == 0
 
 
 @pytest.fixture(scope="module", params=WITH_STANDBYS, ids=environment_id)
 def with_standbys(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
+    with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
+        yield shared
+
+
+@pytest.fixture(scope="module", params=WITH_SNAPSHOTS, ids=environment_id)
+def with_snapshots(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
         yield shared
 
@@ -232,6 +245,20 @@ def test_a_sealed_cache_opens_and_has_its_age(with_standbys: ReleasedEnvironment
     finally:
         server.stop()
     assert f"confirmed the sealed cache at {with_standbys.contents['cache']['vouched_at']}" in refusal
+
+
+def test_a_replaced_version_is_readable(with_snapshots: ReleasedEnvironment) -> None:
+    found = with_snapshots.server.ok("GET", "/v1/applications/billing/config/test/versions/1?reveal=true")
+    assert found["properties"] == with_snapshots.contents["replaced"]
+
+
+def test_a_snapshot_can_be_unpacked(with_snapshots: ReleasedEnvironment, tmp_path: Path) -> None:
+    files, output = with_snapshots.files, tmp_path / "unpacked"
+    options = ["--output", str(output), "--identity-file", str(files / "identity")]
+    ssoctl(with_snapshots.server, "snapshot", "unpack", files / "snapshot", *options)
+    with create_engine(f"sqlite:///{output}/database.sqlite", poolclass=NullPool).connect() as connection:
+        configs = connection.execute(text("SELECT application || '/' || name FROM config")).scalars().all()
+    assert set(configs) == with_snapshots.contents["configs"].keys()
 
 
 def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnvironment) -> None:

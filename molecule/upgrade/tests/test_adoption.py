@@ -1,4 +1,4 @@
-"""Upgrades the real previous release while probes send requests. The upgrade adopts the stored rights once, and switches their check on."""
+"""Upgrades the real release 0.1.0 while probes send requests. The upgrade adopts the stored rights once, and switches their check on."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ FORGED = "role_member sso_administrator/user:intruder"
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _store_rights(env: Environment, _start_from_the_previous_release: None) -> None:
+def _store_rights(env: Environment, _start_from_the_unsigned_release: None) -> None:
     for host in env.servers:
         env.ssh(host, "for user in reader auditor intruder; do id $user || useradd --system --no-create-home $user; done")
     env.api("m1", "PUT", "/v1/roles/sso_auditor", {"members": ["user:auditor"]})
@@ -71,8 +71,8 @@ def test_added_row_grants_nothing_and_site_does_not_adopt_it(env: Environment) -
     assert statuses(env, "/v1/secret", "intruder") == {403}
 
 
-def test_after_going_back_the_next_upgrade_lists_the_rows_and_adopts_nothing(env: Environment, previous: Release) -> None:
-    with env.using(collections=previous.collections):
+def test_after_going_back_the_next_upgrade_lists_the_rows_and_adopts_nothing(env: Environment, unsigned: Release) -> None:
+    with env.using(collections=unsigned.collections):
         env.run_playbook("site")
     store_account(env, "meanwhile")
     refusal = env.run_failing_playbook("site")

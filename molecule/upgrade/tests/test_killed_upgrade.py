@@ -16,11 +16,11 @@ from support.interrupts import kill_site_until_it_finishes
 from support.releases import Release
 from support.report import Report
 
-pytestmark = pytest.mark.incremental
+pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("_start_from_the_previous_release")]
 
 
 @pytest.fixture(scope="module")
-def decrypts(env: Environment) -> Callable[[str], bool]:
+def decrypts(env: Environment, _start_from_the_previous_release: None) -> Callable[[str], bool]:
     """Encrypts a value with the previous release. Returns a function that checks a host."""
     where, plaintext = {"application": "kept", "context": "before"}, base64.b64encode(b"kept").decode()
     env.api("m1", "PUT", "/v1/applications/kept", {"enabled": True, "users": ["group:sso-admins"], "fields": []})

@@ -7,7 +7,7 @@ from support.environment import Environment
 from support.releases import Release
 from support.waiting import wait_for
 
-pytestmark = pytest.mark.incremental
+pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("_start_from_the_previous_release")]
 APPLICATION = "/v1/applications/mixed"
 CONFIG = f"{APPLICATION}/config/db"
 
@@ -32,8 +32,8 @@ def test_old_server_follows_a_deletion_and_an_undelete(env: Environment, previou
     wait_until_the_old_server_serves(env, "first")
 
 
-def test_write_of_an_old_server_is_in_the_history_without_an_author(env: Environment) -> None:
+def test_write_of_an_old_server_is_in_the_history(env: Environment) -> None:
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "second"}})
     newest, first = env.api("m1", "GET", f"{CONFIG}/history")["versions"]
-    assert (newest["version"], newest["state"], newest["written"]) == (2, "current", None)
-    assert (first["state"], first["written"]["server"]) == ("missing", "m1")
+    assert (newest["version"], newest["state"], newest["written"]["server"]) == (2, "current", "s1")
+    assert (first["state"], first["written"]["server"]) == ("kept", "m1")
