@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 import shutil
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
@@ -19,6 +20,7 @@ from snapshot_fixtures import private_file, ssoctl
 from sqlalchemy import create_engine, text
 
 from ssod.core.crypto.shares import split_into_shares
+from ssod.core.snapshot_loss import Loss
 from ssod.core.snapshots import SnapshotName, parse_snapshot_name
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, InvalidValue, WrongPassphrase
 from ssod.secret.backup import BackupDecryptionKey
@@ -140,6 +142,49 @@ def test_snapshot_from_a_wrong_clock_is_not_taken_for_the_newest(place: Path) ->
     with pytest.raises(InvalidValue, match="dated in the future") as refused:
         fetch_snapshot(Fetch(str(place), str(place.parent / "got"), None, None))
     assert refused.value.conditions == (str(place / name_of_day(4)), str(future))
+
+
+def put_counted(directory: Path, taken_at: str, counter: int, loss: Loss | None = None) -> Path:
+    about = msgspec.structs.replace(ABOUT, taken_at=f"{taken_at}T00:00:00Z", counter=counter, loss=loss)
+    content = rewritten(directory.parent, [], about)
+    name = SnapshotName(datetime.fromisoformat(about.taken_at), f"acme-prod-{ABOUT.environment_id[:8]}", len(content))
+    (directory / str(name)).write_bytes(content)
+    return directory / str(name)
+
+
+@pytest.mark.parametrize("remote", ["", pytest.param("disk:", marks=pytest.mark.needs("rclone"))])
+def test_counter_decides_which_snapshot_is_the_newest(tmp_path: Path, remote: str) -> None:
+    (place := tmp_path / "place").mkdir()
+    uncounted = put_counted(place, "2020-01-01", 0)
+    os.truncate(uncounted, uncounted.stat().st_size - 1)
+    config, year_2920 = private_file(place.parent / "rclone.conf", "[disk]\ntype = local"), 30_000_000_000
+    made = [put_counted(place, day, year_2920 + number) for number, day in enumerate(("2920-01-01", "2021-01-01", "2019-01-01"))]
+    assert fetch_snapshot(Fetch(f"{remote}{place}", str(place.parent / "got"), str(config), None)).source == f"{remote}{made[-1]}"
+
+    damaged = put_counted(place, "2022-01-01", year_2920 + 3)
+    damaged.write_bytes(bytes(200) + damaged.read_bytes()[200:])
+    done = ssoctl("snapshot", "find", f"{remote}{place}", place / "gone", "ftp://a:secret@b", "--rclone-config", config, "--json")
+    found = json.loads(done.stdout)
+    assert [each["name"] for each in found["snapshots"]] == [file.name for file in (uncounted, *made, damaged)]
+    assert [each["name"] for each in found["snapshots"] if not each["complete"]] == [uncounted.name]
+    assert (done.returncode, len(found["errors"]), "secret" in done.stdout) == (0, 2, False)
+
+
+def test_find_describes_a_renamed_file_by_its_content(place: Path) -> None:
+    file = put_counted(place, "2021-01-01", 2_000_000_000).rename(place / "for ever")
+    (found,) = json.loads(ssoctl("snapshot", "find", file, "--json").stdout)["snapshots"]
+    assert (found["source"], found["taken_at"], found["order"][0]) == (str(file), "2021-01-01T00:00:00Z", 2_000_000_000)
+
+
+def test_snapshot_that_lacks_values_is_taken_only_by_its_name(place: Path) -> None:
+    loss, output = Loss("2 configurations have vanished", name_of_day(2)), str(place.parent / "got")
+    _, emptied = (put_counted(place, day, 0, loss) for day in ("2021-01-01", "2021-01-02"))
+    with pytest.raises(InvalidValue, match="lacks values: 2 configurations have vanished") as refused:
+        fetch_snapshot(Fetch(str(place), output, None, None))
+    assert refused.value.conditions == (str(place / name_of_day(2)), str(emptied))
+    assert fetch_snapshot(Fetch(str(emptied), output, None, None)).previous == str(place / name_of_day(3))
+    found = json.loads(ssoctl("snapshot", "find", place, "--json").stdout)["snapshots"]
+    assert found[-1]["loss"] == {"sentence": loss.sentence, "kept": loss.kept}
 
 
 @pytest.mark.parametrize(

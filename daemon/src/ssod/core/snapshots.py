@@ -3,7 +3,9 @@
 import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime, timedelta
-from typing import NamedTuple
+from typing import Annotated, NamedTuple
+
+import msgspec
 
 # The master makes a snapshot at least this often, even without a change (seconds).
 MAX_SNAPSHOT_AGE = 86400.0
@@ -12,6 +14,8 @@ SETTLE_SECONDS = 2.0
 # Snapshots take at most this share of the time.
 MAX_BUSY_SHARE = 0.1
 CLOCK_TOLERANCE = timedelta(minutes=5)
+
+Counter = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 
 _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 _NAME_PATTERN = re.compile(r"([A-Za-z0-9._-]{1,64}-[0-9a-f]{8})-([0-9]{8}T[0-9]{6}Z)-([1-9][0-9]{0,15})\.snapshot")
@@ -31,7 +35,7 @@ def series_name(environment: str, environment_id: str) -> str:
 
 
 class SnapshotName(NamedTuple):
-    """The name of a file. It has the size, so that a listing shows which files are cut off. Names sort by their time."""
+    """The name of a file. It has the size, so that a listing shows which files are cut off. A wrong clock gives a wrong time."""
 
     taken_at: datetime
     series: str
@@ -64,6 +68,34 @@ def find_snapshots(files: Iterable[tuple[str, int]]) -> dict[SnapshotName, bool]
     """The snapshots among files with these names and sizes, the oldest first, and whether each is complete."""
     found = ((parse_snapshot_name(name), size) for name, size in files)
     return dict(sorted((name, size == name.size) for name, size in found if name is not None))
+
+
+class Order(NamedTuple):
+    """A greater one belongs to a newer snapshot. `seconds` is the time in the name."""
+
+    counter: int
+    seconds: int
+
+
+def next_counter(highest: int, taken_at: datetime) -> int:
+    """The counter is the time in seconds, unless an earlier snapshot has reached that. So it never goes back with a clock, and it
+    can be compared with the time of a snapshot that has no counter.
+    """
+    return max(highest + 1, int(taken_at.timestamp()))
+
+
+def order_snapshots(counters: Mapping[SnapshotName, int | None], now: datetime) -> dict[SnapshotName, Order]:
+    """The oldest first. The counter is 0 if a snapshot has none, and None if it cannot be read. Such a snapshot may be the newest,
+    so it follows all of its series that are dated earlier, unless it is dated in the future.
+    """
+    order, highest = {}, dict[str, int]()
+    for name in sorted(counters):
+        seconds, counter = int(name.taken_at.timestamp()), counters[name]
+        if counter is None:
+            counter = 0 if is_in_future(name, now) else highest.get(name.series, 0)
+        order[name] = Order(max(counter, seconds), seconds)
+        highest[name.series] = max(highest.get(name.series, 0), counter)
+    return dict(sorted(order.items(), key=lambda item: item[1]))
 
 
 class Retention(NamedTuple):

@@ -24,6 +24,13 @@ class SnapshotPlace(ApiAnswer, frozen=True, kw_only=True):
     error: str | None = None
 
 
+class SnapshotLoss(ApiAnswer, frozen=True, kw_only=True):
+    """Values have vanished from the SSO database. `kept` is the last snapshot from before that."""
+
+    sentence: str
+    kept: str
+
+
 class SnapshotStatus(ApiAnswer, frozen=True, kw_only=True):
     """`places` is empty until a master has begun to make snapshots."""
 
@@ -98,6 +105,28 @@ class FetchedSnapshot(msgspec.Struct, frozen=True, kw_only=True):
     taken_at: str
     protection: str
     sha256: str
+
+
+class FoundSnapshot(msgspec.Struct, frozen=True, kw_only=True):
+    """A greater `order` is a newer snapshot. `environment_id` is None if the file's description cannot be read."""
+
+    source: str
+    name: str
+    environment_id: str | None
+    taken_at: str
+    order: list[int]
+    complete: bool
+    loss: SnapshotLoss | None
+
+
+class UnreadableSource(msgspec.Struct, frozen=True, kw_only=True):
+    source: str
+    error: str
+
+
+class FoundSnapshots(msgspec.Struct, frozen=True, kw_only=True):
+    snapshots: list[FoundSnapshot]
+    errors: list[UnreadableSource]
 
 
 class DumpFile(msgspec.Struct, frozen=True):

@@ -4,7 +4,7 @@ import errno
 import os
 import secrets
 import shutil
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from pathlib import Path
@@ -12,6 +12,8 @@ from typing import IO
 
 from ssod.core.limits import format_byte_size
 from ssod.core.snapshots import SnapshotName, find_snapshots, is_in_future
+from ssod.snapshots.file import HEAD_BYTES, About, read_heads
+from ssod.system.disk import sync_name, sync_path
 
 # No snapshot is written that would leave less free space than this share of the disk, or than MAX_RESERVED_BYTES.
 RESERVED_SHARE = 0.1
@@ -35,6 +37,13 @@ class Directory:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)  # read the disk, not the copy in memory
             yield file
 
+    def read_abouts(self, names: Collection[SnapshotName]) -> dict[SnapshotName, About]:
+        abouts = {}
+        for name in names:
+            with suppress(OSError, StopIteration), (self.path / str(name)).open("rb") as file:
+                _, abouts[name] = next(read_heads(file.read(HEAD_BYTES)))
+        return abouts
+
     def put(self, source: IO[bytes], name: SnapshotName) -> None:
         self.check_room(name.size)
         try:
@@ -45,7 +54,7 @@ class Directory:
             with suppress(OSError):  # do not hide the first error
                 self.delete(str(name))
             raise
-        self._sync_names()
+        sync_path(self.path)
 
     def delete(self, name: str) -> None:
         (self.path / name).unlink(missing_ok=True)
@@ -59,13 +68,6 @@ class Directory:
     def _space(self) -> tuple[int, int]:
         usage = shutil.disk_usage(self.path)
         return usage.free, min(int(usage.total * RESERVED_SHARE), MAX_RESERVED_BYTES)
-
-    def _sync_names(self) -> None:
-        descriptor = os.open(self.path, os.O_RDONLY)
-        try:
-            os.fsync(descriptor)
-        finally:
-            os.close(descriptor)
 
 
 class OwnDirectory(Directory):
@@ -96,11 +98,13 @@ class OwnDirectory(Directory):
     def publish(self, draft: IO[bytes], name: SnapshotName) -> None:
         _sync(draft)
         os.rename(draft.name, self.path / str(name))
-        self._sync_names()
+        sync_path(self.path)
 
     def _prepare(self, series: str, size: int | None) -> None:
         """Remove the oldest snapshots until all take at most half of the space that is left for them. The newest one stays."""
-        self.path.mkdir(0o700, exist_ok=True)
+        if not self.path.exists():
+            self.path.mkdir(0o700, exist_ok=True)
+            sync_name(self.path)
         now, snapshots = datetime.now(UTC), find_snapshots(self.list_files())
         names = [name for name in snapshots if snapshots[name] and name.series == series and not is_in_future(name, now)]
         if not names:

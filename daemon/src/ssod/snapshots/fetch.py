@@ -1,33 +1,20 @@
 """Takes a snapshot from a place, and checks it without a key. If it is refused, names the newest good one before it."""
 
-import os
 import shutil
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import NamedTuple
 
-from ssod.core.snapshots import SnapshotName, find_snapshots, is_in_future, is_rclone_path, parse_snapshot_name
+from ssod.core.snapshots import is_in_future, parse_snapshot_name
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, InvalidValue, Rejected, SnapshotFailed
 from ssod.schemas.snapshots import FetchedSnapshot
 from ssod.snapshots.directory import Directory
 from ssod.snapshots.file import Header, check_snapshot
+from ssod.snapshots.find import Listed, Source, list_place, parse_source, sort_listed
 from ssod.snapshots.jobs import Fetch
-from ssod.snapshots.places import Place, describe_error
-from ssod.snapshots.rclone import RclonePlace, join_path
-
-
-class Source(NamedTuple):
-    """A place, and the name of a file in it. `path` is the place as the user writes it."""
-
-    place: Place
-    path: str
-    name: str
-    environment_id: str | None = None
-
-    def __str__(self) -> str:
-        return join_path(self.path, self.name)
+from ssod.snapshots.places import describe_error
+from ssod.system.disk import sync_name, sync_path
 
 
 def local_source(file: Path, environment_id: str | None = None) -> Source:
@@ -36,7 +23,12 @@ def local_source(file: Path, environment_id: str | None = None) -> Source:
 
 def fetch_snapshot(job: Fetch) -> FetchedSnapshot:
     """Raises InvalidValue, BackupDamaged, BackupOfAnotherEnvironment, SnapshotFailed."""
-    source = _find_source(job)
+    source, listed = parse_source(job.source, job.rclone_config, job.environment_id), None
+    if not source.name:
+        listed = _list_in_order(source)
+        source = _newest(source, listed)
+    elif source.name not in dict(_list_files(source)):
+        raise refusal(source, InvalidValue("there is no such file"))
     target = Path(job.output) / source.name
     draft = target.with_name(f".{target.name}.part")
     try:
@@ -45,12 +37,18 @@ def fetch_snapshot(job: Fetch) -> FetchedSnapshot:
             shutil.copyfileobj(stream, copy)
         with draft.open("rb") as copy:
             header = require_wanted(check_snapshot(copy), source)
-        draft.replace(target)
     except Rejected as error:
         raise refusal(source, error) from None
+    else:
+        if listed is not None:
+            _require_no_loss(header, source)
+        sync_path(draft)
+        draft.replace(target)
+        sync_name(target)
+        sync_name(target.parent)
     finally:
         draft.unlink(missing_ok=True)
-    previous, about = next(_earlier_sources(source), None), header.about
+    previous, about = next(_earlier_sources(source, listed), None), header.about
     return FetchedSnapshot(
         file=str(target),
         source=str(source),
@@ -63,51 +61,51 @@ def fetch_snapshot(job: Fetch) -> FetchedSnapshot:
     )
 
 
-def _find_source(job: Fetch) -> Source:
-    path, name = job.source, ""
-    place: Place
-    if os.path.exists(path) or not is_rclone_path(path):
-        if not os.path.exists(path) and ":" in path.partition("/")[0]:  # do not quote it, because it may have a password
-            raise InvalidValue("URLs and connection strings are refused", next_step="write REMOTE:PATH with a remote of rclone")
-        if not os.path.isdir(path):
-            path, name = os.path.split(os.path.abspath(path))
-        place = Directory(Path(path))
-    else:
-        if path.endswith(".snapshot"):
-            end = max(path.rfind("/"), path.index(":")) + 1
-            path, name = path[:end], path[end:]
-        place = RclonePlace(path, job.rclone_config)
-    source = Source(place, path, name, job.environment_id)
+def _list_files(source: Source) -> list[tuple[str, int]]:
     try:
-        files = place.list_files()
+        return source.place.list_files()
     except OSError as error:
-        raise InvalidValue(f"{path} cannot be read: {describe_error(error)}", next_step="name a snapshot or its place") from None
-    if name and name not in dict(files):
-        raise refusal(source, InvalidValue("there is no such file"))
-    return source if name else source._replace(name=str(_newest(source, files)))
+        raise InvalidValue(
+            f"{source.path} cannot be read: {describe_error(error)}", next_step="name a snapshot or its place"
+        ) from None
 
 
-def _newest(source: Source, files: list[tuple[str, int]]) -> SnapshotName:
-    wanted = source.environment_id
-    newest = {name.series: name for name in find_snapshots(files) if wanted is None or name.belongs_to(wanted)}
+def _list_in_order(source: Source) -> list[Listed]:
+    return [each for _, each in sort_listed(list_place(source, _list_files(source)))]
+
+
+def _newest(source: Source, listed: list[Listed]) -> Source:
+    newest = {each.name.series: each for each in listed}
     if not newest:
-        whose = f" of environment {wanted}" if wanted else ""
+        whose = f" of environment {source.environment_id}" if source.environment_id else ""
         raise InvalidValue(f"{source.path} has no snapshot{whose}", next_step="name the folder that has the files *.snapshot")
     if len(newest) > 1:
         raise InvalidValue(
             f"{source.path} has snapshots of several environments",
             next_step="name one of these, which are the newest of each",
-            conditions=[join_path(source.path, str(name)) for name in newest.values()],
+            conditions=[str(each.source) for each in newest.values()],
         )
-    (name,) = newest.values()
-    if is_in_future(name, now := datetime.now(UTC)):  # later snapshots may have earlier names
-        past = [each for each in find_snapshots(files) if each.series == name.series and not is_in_future(each, now)]
+    last, now = listed[-1], datetime.now(UTC)
+    if (last.about is None or not last.about.counter) and is_in_future(last.name, now):  # later ones may have earlier names
+        past = [each for each in listed if not is_in_future(each.name, now)]
         raise InvalidValue(
             f"the newest snapshot in {source.path} is dated in the future, so a clock was wrong, or is wrong here",
             next_step="name the snapshot that you want",
-            conditions=[join_path(source.path, str(each)) for each in (*past[-1:], name)],
+            conditions=[str(each.source) for each in (*past[-1:], last)],
         )
-    return name
+    return last.source
+
+
+def _require_no_loss(header: Header, source: Source) -> None:
+    if (loss := header.about.loss) is not None:
+        kept = source._replace(name=loss.kept)
+        is_here = _is_good(kept)
+        where = loss.kept if is_here else f"{loss.kept} from another place"
+        raise InvalidValue(
+            f"the newest snapshot in {source.path} lacks values: {loss.sentence}",
+            next_step=f"name the last snapshot from before that, {where}, or the newest one if you accept the loss",
+            conditions=[str(each) for each in ((kept, source) if is_here else (source,))],
+        )
 
 
 def require_wanted(header: Header, source: Source) -> Header:
@@ -126,15 +124,18 @@ def refusal(source: Source, error: Rejected) -> Rejected:
     return type(error)(f"the snapshot {source} is refused: {error.detail}", next_step=next_step, conditions=error.conditions)
 
 
-def _earlier_sources(source: Source) -> Iterator[Source]:
-    """The complete snapshots of the wanted environment before this one, the newest first."""
+def _earlier_sources(source: Source, listed: list[Listed] | None = None) -> Iterator[Source]:
+    """The complete snapshots of the wanted environment before this one, the newest first. Leaves out those that lack values."""
     own, wanted = parse_snapshot_name(source.name), source.environment_id
     is_named_right = own is not None and (wanted is None or own.belongs_to(wanted))
-    with suppress(OSError, SnapshotFailed):  # the offer is optional
-        for name, is_complete in reversed(find_snapshots(source.place.list_files()).items()):
-            is_wanted = name.series == own.series if own and is_named_right else wanted is None or name.belongs_to(wanted)
-            if is_complete and is_wanted and (own is None or name < own):
-                yield source._replace(name=str(name))
+    with suppress(InvalidValue, SnapshotFailed):  # the offer is optional
+        listed = listed or _list_in_order(source)
+        names = [each.name for each in listed]
+        earlier = listed[: names.index(own)] if own in names else [each for each in listed if own is None or each.name < own]
+        for each in reversed(earlier):
+            is_wanted = not (own and is_named_right) or each.name.series == own.series
+            if each.is_complete and is_wanted and not (each.about and each.about.loss):
+                yield each.source
 
 
 def _is_good(source: Source) -> bool:

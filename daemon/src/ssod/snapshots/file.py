@@ -6,23 +6,30 @@ docs/reference/formats.md specifies it.
 import hashlib
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from datetime import datetime
 from typing import IO, Literal, NamedTuple
 
 import msgspec
 
+from ssod.core.snapshot_loss import Loss
+from ssod.core.snapshots import Counter, Order, SnapshotName, order_snapshots
 from ssod.errors import MSGSPEC_DECODE_ERRORS, BackupDamaged
 
 SNAPSHOT_FORMAT = b"holdfast snapshot 1"
 CHUNK_BYTES = 1 << 20
 MAX_ABOUT_BYTES = 1 << 20
+# The first two lines of a snapshot that ssod writes are shorter than this.
+HEAD_BYTES = 8 << 10
 
 _FIRST_LINE = SNAPSHOT_FORMAT + b" %016d %s\n"
 _FIRST_LINE_PATTERN = re.compile(SNAPSHOT_FORMAT + rb" ([0-9]{16}) ([0-9a-f]{64})\n")
+_HEAD_PATTERN = re.compile(_FIRST_LINE_PATTERN.pattern + rb"(?=(.*)\n)")
 FIRST_LINE_BYTES = len(_FIRST_LINE % (0, b"0" * 64))
 
 
-class About(msgspec.Struct, frozen=True):
+class About(msgspec.Struct, frozen=True, omit_defaults=True):
     """The second line. `identity` is the private key that opens the content, encrypted with the passphrase."""
 
     environment: str
@@ -33,6 +40,8 @@ class About(msgspec.Struct, frozen=True):
     schema_revision: str
     current_key_id: str
     identity: bytes | None
+    counter: Counter = 0
+    loss: Loss | None = None
 
     @property
     def protection(self) -> Literal["passphrase", "recipients"]:
@@ -90,6 +99,20 @@ def check_snapshot(stream: IO[bytes]) -> Header:
         return Header(size, match[2].decode(), msgspec.json.decode(about, type=About), len(first_line) + len(about))
     except MSGSPEC_DECODE_ERRORS:
         raise BackupDamaged("it is damaged: its second line is not the description of a snapshot") from None
+
+
+def read_heads(data: bytes) -> Iterator[tuple[int, About]]:
+    """The size and the description of each snapshot that begins in these bytes. Nothing is checked."""
+    for match in _HEAD_PATTERN.finditer(data):
+        with suppress(*MSGSPEC_DECODE_ERRORS):
+            yield int(match[1]), msgspec.json.decode(match[3], type=About)
+
+
+def order_by_abouts(
+    names: Iterable[SnapshotName], abouts: Mapping[SnapshotName, About], now: datetime
+) -> dict[SnapshotName, Order]:
+    """The oldest first. `abouts` has the descriptions that could be read."""
+    return order_snapshots({name: abouts[name].counter if name in abouts else None for name in names}, now)
 
 
 def _explain_first_line(line: bytes) -> str:

@@ -78,10 +78,16 @@ class Fetch(msgspec.Struct, frozen=True, tag=True):
     environment_id: str | None
 
 
+class Find(msgspec.Struct, frozen=True, tag=True):
+    sources: list[str]
+    rclone_config: str | None
+    environment_id: str | None
+
+
 class Unpack(msgspec.Struct, frozen=True, tag=True):
     file: str
     output: str
     opener: BackupDecryptionKey
 
 
-Job = Make | Copy | ListFiles | CreateKey | Fetch | Unpack
+Job = Make | Copy | ListFiles | CreateKey | Fetch | Find | Unpack

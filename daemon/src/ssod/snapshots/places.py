@@ -1,12 +1,13 @@
 """Saves a snapshot in a place: copies it, reads the copy back, and only then removes old ones."""
 
 import random
+from collections.abc import Collection
 from contextlib import AbstractContextManager
 from typing import IO, Protocol
 
 from ssod.core.snapshots import Retention, SnapshotName, find_snapshots, select_expired
 from ssod.errors import BackupDamaged, SnapshotFailed
-from ssod.snapshots.file import check_snapshot
+from ssod.snapshots.file import About, check_snapshot
 
 # Each deletion may take seconds, so a long backlog is removed over several snapshots.
 MAX_DELETIONS = 10
@@ -19,6 +20,9 @@ class Place(Protocol):
         """The name and size of each file."""
 
     def open(self, name: str) -> AbstractContextManager[IO[bytes]]: ...
+
+    def read_abouts(self, names: Collection[SnapshotName]) -> dict[SnapshotName, About]:
+        """The descriptions of these snapshots, without those that cannot be read."""
 
     def put(self, source: IO[bytes], name: SnapshotName) -> None:
         """This neither renames nor deletes, because some places forbid that."""

@@ -7,8 +7,8 @@ import os
 import re
 import signal
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO, cast
 
@@ -16,6 +16,8 @@ import msgspec
 
 from ssod.core.snapshots import SnapshotName
 from ssod.errors import SnapshotFailed
+from ssod.schemas.base import format_timestamp
+from ssod.snapshots.file import HEAD_BYTES, About, read_heads
 
 # ssod tries again by itself. With --s3-no-check-bucket, rclone needs no right to create buckets, and a typing error creates none.
 _OPTIONS = ("--quiet", "--ask-password=false", "--retries=1", "--low-level-retries=2", "--s3-no-check-bucket")
@@ -50,6 +52,21 @@ class RclonePlace:
     def open(self, name: str) -> Iterator[IO[bytes]]:
         with self._run("cat", "--", join_path(self._path, name)) as output:
             yield output
+
+    def read_abouts(self, names: Collection[SnapshotName]) -> dict[SnapshotName, About]:
+        """One process reads all files, to log in only once. It prints no names, so each description is matched by its content."""
+        if not names:
+            return {}
+        by_head = {(name.series[-8:], format_timestamp(name.taken_at), name.size): name for name in names}
+        arguments = ("cat", f"--head={HEAD_BYTES}", "--files-from-raw=-", "--", self._path)
+        heads = b""
+        with _memory_file() as wanted:
+            wanted.write("".join(f"{name}\n" for name in names).encode())
+            wanted.seek(0)
+            with suppress(SnapshotFailed), self._run(*arguments, stdin=wanted) as output:  # it continues after a file that fails
+                heads = output.read()
+        abouts = {(about.environment_id[:8], about.taken_at, size): about for size, about in read_heads(heads)}
+        return {name: abouts[head] for head, name in by_head.items() if head in abouts}
 
     def put(self, source: IO[bytes], name: SnapshotName) -> None:
         with self._run("rcat", *_UPLOAD_OPTIONS, f"--size={name.size}", "--", join_path(self._path, str(name)), stdin=source):

@@ -2,7 +2,6 @@
 
 import asyncio
 import hashlib
-import os
 import shutil
 from datetime import datetime
 from pathlib import Path
@@ -36,6 +35,7 @@ from ssod.snapshots.fetch import local_source, refusal, require_wanted
 from ssod.snapshots.file import About, check_snapshot
 from ssod.snapshots.jobs import Unpack
 from ssod.snapshots.key import open_identity
+from ssod.system.disk import sync_name, sync_path
 
 DUMP_FILE, SECRET_FILE = "database.sqlite", "secret.age"
 _TABLES = {table.name: table for table in TABLES_IN_COPY_ORDER}
@@ -49,10 +49,10 @@ def unpack_snapshot(job: Unpack) -> Manifest:
     draft.mkdir(0o700)
     try:
         manifest = _unpack(Path(job.file), job.opener, draft)
-        for path in draft.iterdir():
-            with path.open("rb") as file:
-                os.fsync(file.fileno())
+        for path in (*draft.iterdir(), draft):
+            sync_path(path)
         draft.rename(output)
+        sync_name(output)
     except (BackupDamaged, WrongPassphrase, BackupOfAnotherEnvironment) as error:
         raise refusal(source, error) from None
     finally:

@@ -18,6 +18,7 @@ from ssod.schemas.snapshots import JobAnswer
 from ssod.snapshots import jobs
 from ssod.snapshots.directory import Directory, OwnDirectory
 from ssod.snapshots.fetch import fetch_snapshot
+from ssod.snapshots.find import find_in_sources
 from ssod.snapshots.key import create_key
 from ssod.snapshots.places import Place, describe_error, save_copy
 from ssod.snapshots.rclone import RclonePlace
@@ -46,7 +47,7 @@ def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copi
     return jobs.Copied(sum(os.times()[:4]), problem)
 
 
-def run_job(job: jobs.Job) -> object:
+def run_job(job: jobs.Job) -> object:  # noqa: PLR0911  one for each job
     # Import SQLAlchemy only for the jobs that need it. It takes longer to load than most copies take.
     match job:
         case jobs.Make():
@@ -61,6 +62,8 @@ def run_job(job: jobs.Job) -> object:
             return create_key(job.passphrase, job.recipients, job.backup)
         case jobs.Fetch():
             return fetch_snapshot(job)
+        case jobs.Find():
+            return find_in_sources(job)
         case jobs.Unpack():
             from ssod.snapshots.unpack import unpack_snapshot
 

@@ -9,7 +9,7 @@ from ssod.cli.common.output import echo, print_indented_json, print_json_or_tabl
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
-from ssod.cli.secret.snapshot_files import create_key, fetch, unpack
+from ssod.cli.secret.snapshot_files import create_key, fetch, find, unpack
 from ssod.core.snapshots import format_age
 from ssod.schemas.snapshots import PlaceListing, SnapshotCreated, SnapshotListing, SnapshotPlace, SnapshotStatus
 
@@ -62,6 +62,7 @@ def list_snapshots(context: typer.Context, as_json: AsJson = False) -> None:
     )
 
 
+app.command("find")(find)
 app.command("fetch")(fetch)
 app.command("unpack")(unpack)
 app.command("key")(create_key)

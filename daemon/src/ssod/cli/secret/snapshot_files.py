@@ -1,4 +1,4 @@
-"""The commands of `ssoctl snapshot` that work without a running ssod: fetch a snapshot, open it, and make the key file."""
+"""The commands of `ssoctl snapshot` that work without a running ssod: find and fetch a snapshot, open it, and make the key file."""
 
 import os
 from collections.abc import Mapping
@@ -11,7 +11,8 @@ import typer
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import check_output_path, require_unused_path, write_private_file
 from ssod.cli.common.options import AsJson, path_argument, path_option
-from ssod.cli.common.output import echo, print_indented_json
+from ssod.cli.common.output import echo, print_indented_json, print_table
+from ssod.cli.common.tables import build_table
 from ssod.cli.common.worker import raise_refusal, run_worker
 from ssod.cli.secret.backup_keys import (
     IdentityFile,
@@ -22,11 +23,35 @@ from ssod.cli.secret.backup_keys import (
     read_backup_protection,
     try_backup_keys,
 )
-from ssod.schemas.snapshots import FetchedSnapshot, JobAnswer, Manifest
+from ssod.schemas.snapshots import FetchedSnapshot, FoundSnapshots, JobAnswer, Manifest
 
 T = TypeVar("T")
 # Where the role server puts rclone's configuration.
 SERVER_RCLONE_CONFIG = Path("/etc/ssod/rclone.conf")
+RcloneConfig = Annotated[
+    Path | None, path_option("--rclone-config", "The configuration of rclone. Default: that of ssod, or else your own.")
+]
+
+
+def find(
+    *,
+    sources: Annotated[list[str], typer.Argument(metavar="SOURCE...", help="A directory, REMOTE:PATH, or one snapshot.")],
+    rclone_config: RcloneConfig = None,
+    environment_id: Annotated[
+        str | None, typer.Option("--environment-id", metavar="ID", help="List only the snapshots of this environment.")
+    ] = None,
+    as_json: AsJson = False,
+) -> None:
+    """List the snapshots in these places, the newest last. Needs no ssod and no key."""
+    job = {"sources": sources, "rclone_config": _rclone_config(rclone_config), "environment_id": environment_id}
+    found = _run_job("Find", job, FoundSnapshots)
+    if as_json:
+        print_indented_json(msgspec.json.encode(found))
+        return
+    rows = [(each.source, each.loss.sentence if each.loss else "" if each.complete else "CUT OFF") for each in found.snapshots]
+    print_table(
+        build_table(["snapshot", "note"], [*((each.source, f"CANNOT BE READ: {each.error}") for each in found.errors), *rows])
+    )
 
 
 def fetch(
@@ -35,17 +60,19 @@ def fetch(
         str, typer.Argument(metavar="SOURCE", help="A snapshot, or its place for the newest one: a directory, or REMOTE:PATH.")
     ],
     output: Annotated[Path, path_option("--output", "The directory for the file.")],
-    rclone_config: Annotated[
-        Path | None, path_option("--rclone-config", "The configuration of rclone. Default: that of ssod, or else your own.")
-    ] = None,
+    rclone_config: RcloneConfig = None,
     environment_id: Annotated[
         str | None, typer.Option("--environment-id", metavar="ID", help="Refuse a snapshot of another environment.")
     ] = None,
     as_json: AsJson = False,
 ) -> None:
     """Copy a snapshot from its place, and check its length and checksum. Needs no ssod and no key."""
-    config = rclone_config or (SERVER_RCLONE_CONFIG if os.access(SERVER_RCLONE_CONFIG, os.R_OK) else None)
-    job = {"source": source, "output": str(output), "rclone_config": config and str(config), "environment_id": environment_id}
+    job = {
+        "source": source,
+        "output": str(output),
+        "rclone_config": _rclone_config(rclone_config),
+        "environment_id": environment_id,
+    }
     fetched = _run_job("Fetch", job, FetchedSnapshot)
     if as_json:
         print_indented_json(msgspec.json.encode(fetched))
@@ -95,6 +122,11 @@ def create_key(
         print_indented_json(msgspec.json.encode({"file": str(output), "backup": backup}))
     else:
         echo(f"wrote {output}; give it to the master and to all standbys, and let only root and ssod read it")
+
+
+def _rclone_config(given: Path | None) -> str | None:
+    config = given or (SERVER_RCLONE_CONFIG if os.access(SERVER_RCLONE_CONFIG, os.R_OK) else None)
+    return None if config is None else str(config)
 
 
 def _run_job(name: str, arguments: Mapping[str, object], result_type: type[T]) -> T:
