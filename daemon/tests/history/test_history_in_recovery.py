@@ -61,7 +61,7 @@ def test_the_check_counts_unreadable_and_damaged_versions_and_succeeds(play: Pla
             await write(master, "c", {"password": f"p{number}"})
         put_under_pruned_secret(master, "store", "config", "c")
         keyring = master.node.keyring_for_decryption().with_secret(secret(9))
-        check = partial(verify_dump_against_backup, RecoveryRepository(master.database), "", 2, keyring)
+        check = partial(verify_dump_against_backup, RecoveryRepository(master.database), "", keyring)
         assert check(2).old_versions == OldVersionReport(stored=5, opened=2, unreadable=1, damaged=0)
         with master.database.transaction() as connection:
             connection.execute(update(t.old_version).filter_by(version=2).values(envelope=b"\x01"))

@@ -102,7 +102,8 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     wait_for(lambda: s1.status()["can_encrypt"] and not reported_losses(s1), "s1 encrypts again")
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]
-    assert ssoctl(m1, "database", "repair") == (0, "the SSO database has lost nothing that the servers have seen: unchanged\n")
+    code, output = ssoctl(m1, "database", "repair")
+    assert (code, "cannot tell whether the SSO database has lost values" in output, output.split()[-1]) == (0, True, "unchanged")
     assert "repair database" in [json.loads(line)["act"] for line in m1.audit.read_text().splitlines()]
 
 

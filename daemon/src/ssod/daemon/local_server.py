@@ -20,6 +20,7 @@ from ssod.daemon.wiring import Services
 from ssod.node.context import ServiceContext
 from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
+from ssod.node.ledger_file import LEDGER_FILE, SEALED_KEYRING_FILE
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
@@ -53,7 +54,7 @@ class LocalServer:
             ssod_certificates.require,
         )
         ports = HaDependencies(database, resources.sync_executor, self.peers, audit, certificate.record_in_database, log.warning)
-        ledger = Path(config.server.state_directory) / "ledger.json"
+        ledger = Path(config.server.state_directory) / LEDGER_FILE
         ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
         self.context = ServiceContext(
             node=node,
@@ -88,7 +89,7 @@ def _create_keyring_store(config: Config, node: Node, disk: BlockingExecutor) ->
     load_keys = partial(
         load_sealing_keys, sealing.provider, sealing.credential, Path(sealing.token), directory, credentials, os.urandom
     )
-    return create_keyring_store(node, disk, log.warning, directory / "keyring.sealed", load_keys, sealing.cache_max_age)
+    return create_keyring_store(node, disk, log.warning, directory / SEALED_KEYRING_FILE, load_keys, sealing.cache_max_age)
 
 
 def _log_message(message: LogMessage) -> None:

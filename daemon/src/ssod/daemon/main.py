@@ -82,8 +82,8 @@ class Daemon:
         self._context.node.memory.set_problem(find_memory_problem(), log.warning)
         self._dispatcher.subscribe_to_commits()
         ha.ledger_store.load()
+        await ha.keyring_store.load()  # first, because the keyring says which database this server may use
         await schema.check_at_start()
-        await ha.keyring_store.load()
         self._server.services.rights_monitor.subscribe()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
         self._spawn(self._run_systemd_watchdog())

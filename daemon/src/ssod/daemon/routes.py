@@ -59,6 +59,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         services.auto_takeover.refresh_state,
         services.rights_monitor,
         services.snapshots.monitor,
+        services.snapshots.find_newest,
     )
     page = StatusPageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [

@@ -30,15 +30,20 @@ def copy_database(source: Engine, target: Engine) -> None:
     Raises DatabaseSchemaRefused if `source` is not an SSO database, or if its schema is newer than that of this ssod. Raises
     RestoreRefused if `target` has an SSO database already, or cannot store an entry.
     """
-    _migrate_source_database(source)
+    migrate_dump(source)
     with source.connect() as old, target.begin() as new:
         if read_stored_schema_version(new).revision is not None:
             raise RestoreRefused("there is an SSO database at this URL already", next_step="name a new, empty database")
-        upgrade_in_transaction(new)
-        new.execute(delete(t.environment))  # the first migration has created this row
-        for table in TABLES_IN_COPY_ORDER:
-            for rows in read_in_batches(old, table):
-                new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
+        copy_rows(old, new)
+
+
+def copy_rows(old: Connection, new: Connection) -> None:
+    """Create the tables in `new`, which has none, and copy all rows from a database with the present schema."""
+    upgrade_in_transaction(new)
+    new.execute(delete(t.environment))  # the first migration has created this row
+    for table in TABLES_IN_COPY_ORDER:
+        for rows in read_in_batches(old, table):
+            new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
 
 
 def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[Row[Any]]]:
@@ -53,7 +58,8 @@ def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[R
         yield from connection.execute(query, execution_options={"yield_per": count}).partitions()
 
 
-def _migrate_source_database(source: Engine) -> None:
+def migrate_dump(source: Engine) -> None:
+    """Bring a dump to the present schema. Raises DatabaseSchemaRefused."""
     with source.begin() as old:
         if read_stored_schema_version(old).revision is None:
             raise DatabaseSchemaRefused("the file is not an SSO database", next_step="name a file of `ssoctl database dump`")

@@ -5,12 +5,14 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
-from sqlalchemy import Connection, Engine, Row, Select, event
+from sqlalchemy import Connection, Engine, Row, Select, event, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
-from ssod.core.ha.hints import HINT_FIX_DATABASE
+from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK, HINT_FIX_DATABASE, HINT_RESTORE_DATABASE
 from ssod.core.ha.lease import DaemonInstance
+from ssod.core.ha.own_environment import foreign_database_error
+from ssod.db import schema as t
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.connections import DbConnectionRegistry
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
@@ -57,7 +59,9 @@ _DATABASE_ERROR_ADVICE = {
     "is not permitted to log in": "give the role LOGIN",
     "permission denied for database": "grant the role CONNECT on the database",
     "is not currently accepting connections": "set ALLOW_CONNECTIONS true for the database",
-    "does not exist": "create or restore what is missing, or correct the URL (docs/runbooks/database-lost.md)",
+    "42P01": HINT_RESTORE_DATABASE,
+    "no such table": HINT_RESTORE_DATABASE,
+    "does not exist": f"create or restore what is missing, or correct the URL ({DATABASE_LOST_RUNBOOK})",
     "failed to resolve host": "repair the DNS, or correct the host name in the URL",
     "database or disk is full": "free space on the disk of the database",
     "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
@@ -65,9 +69,9 @@ _DATABASE_ERROR_ADVICE = {
 }
 # The same for errors that can last until ssod is restarted, because it opens a SQLite file only once.
 _DB_ERROR_ADVICE_WITH_RESTART = {
-    "deleted or replaced while in use": "put the right SQLite file in its place",
-    "file is not a database": "restore the SQLite file (docs/operations/recovery.md)",
-    "disk image is malformed": "restore the SQLite file (docs/operations/recovery.md)",
+    "deleted or replaced while in use": f"put the right SQLite file in its place ({DATABASE_LOST_RUNBOOK})",
+    "file is not a database": f"restore the SQLite file ({DATABASE_LOST_RUNBOOK})",
+    "disk image is malformed": f"restore the SQLite file ({DATABASE_LOST_RUNBOOK})",
 }
 
 
@@ -119,6 +123,9 @@ class Database:
         self._subscribers: list[Callable[[TransactionChanges], object]] = []
         self._connections = DbConnectionRegistry()
         self._lost_at: float | None = None
+        self._own_environments: Callable[[], frozenset[str]] = frozenset
+        # After an error or a new connection, this may be another database than before.
+        self._may_be_replaced = True
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
@@ -127,11 +134,23 @@ class Database:
         """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
         self.rights = rights
 
+    def restrict_to(self, own_environments: Callable[[], frozenset[str]]) -> None:
+        """From now on, refuse every transaction while the database has none of these environments, unless there are none."""
+        self._own_environments = own_environments
+
+    def require_own_environment(self, found: str | None) -> None:
+        """`found` is the environment that the database has. Raises DatabaseUnavailable."""
+        error = foreign_database_error(self._own_environments(), found)
+        self._may_be_replaced = error is not None
+        if error is not None:
+            raise error
+
     def subscribe_to_commits(self, subscriber: Callable[[TransactionChanges], object]) -> None:
         """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
         self._subscribers.append(subscriber)
 
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
+        self._may_be_replaced = True
         self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
 
     def _on_connection_lost(self, *_: object) -> None:
@@ -181,6 +200,8 @@ class Database:
                 with engine.begin() as connection:
                     pending = collect_announced_changes(connection)
                     signer.attach(connection)
+                    if self._may_be_replaced and self._own_environments():
+                        self.require_own_environment(connection.scalar(select(t.environment.c.id)))
                     yield connection
                     # The commit can succeed even if its answer is lost, so pass on the changes and the withdrawals.
                     announced, is_committing = pending, True
@@ -202,23 +223,27 @@ class Database:
                 "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
             ) from None
         except SQLAlchemyError as error:
-            if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
-                self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
-            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
-                # The database may have moved to another host, and the old host is now a standby. So make new connections from now
-                # on.
-                self.read_only = True
-                self.replace_connections()
-            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCK_FAILURE_SQLSTATES:
-                raise TableLocked(
-                    f"the SSO database is locked: {describe_database_error(error)}",
-                    next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
-                ) from None
-            lost = isinstance(error, DBAPIError) and error.connection_invalidated
-            raise (ConnectionLost if lost else DatabaseUnavailable)(
-                f"the SSO database cannot be used: {describe_database_error(error)}",
-                next_step=_database_error_next_step(error),
-            ) from None
+            raise self._handle_failure(error) from None
+
+    def _handle_failure(self, error: SQLAlchemyError) -> DatabaseUnavailable:
+        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
+            self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
+        if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
+            # The database may have moved to another host, and the old host is now a standby. So make new connections from now
+            # on.
+            self.read_only = True
+            self.replace_connections()
+        if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCK_FAILURE_SQLSTATES:
+            return TableLocked(
+                f"the SSO database is locked: {describe_database_error(error)}",
+                next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
+            )
+        self._may_be_replaced = True
+        lost = isinstance(error, DBAPIError) and error.connection_invalidated
+        return (ConnectionLost if lost else DatabaseUnavailable)(
+            f"the SSO database cannot be used: {describe_database_error(error)}",
+            next_step=_database_error_next_step(error),
+        )
 
     def _on_transaction_success(self, connection: Any) -> None:
         # This needs no request to the database, because PostgreSQL 14 and later report each change of this parameter.

@@ -243,6 +243,7 @@ class EnvironmentRepository(Repository):
             environment = read_environment(connection)
             if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
                 environment = read_environment(connection)  # a rotation was committed between two statements
+            self._database.require_own_environment(environment.id)
             stored = read_ledger(connection, environment)
         if environment.roster == roster:
             return EnvironmentSnapshot(environment, stored, None)

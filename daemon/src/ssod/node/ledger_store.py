@@ -4,29 +4,20 @@ import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Literal
 
-import msgspec
 from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_record, merge_ledgers
+from ssod.core.ha.own_environment import own_environments
 from ssod.core.ha.rollback import Rollback, find_lost_revocations, find_rollback_losses, ledger_from_keyring, required_key_ids
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment, StoredLedger
-from ssod.errors import MSGSPEC_DECODE_ERRORS
+from ssod.node.ledger_file import LEDGER_READ_ERRORS, read_ledgers, write_ledgers
 from ssod.node.state import Node
-from ssod.seal.files import write_atomically
 
 # After this time (seconds), a slow write continues in the background, so that the master can confirm its mastership.
 LEDGER_WRITE_WAIT_SECONDS = 1.0
-
-
-class _LedgerFile(msgspec.Struct):
-    """The ledger of the present environment is first. Others stay, because a wrong database URL must not erase them."""
-
-    format: Literal["holdfast ledger 1"]
-    ledgers: list[Ledger]
 
 
 class LedgerStore:
@@ -51,16 +42,19 @@ class LedgerStore:
     def load(self) -> None:
         """Read the file. Call this once, before the server answers requests. This function blocks."""
         try:
-            ledger, *self._other_ledgers = msgspec.json.decode(self._path.read_bytes(), type=_LedgerFile).ledgers
-        except FileNotFoundError:
-            return
-        except (OSError, ValueError, *MSGSPEC_DECODE_ERRORS) as error:
+            ledger, *self._other_ledgers = read_ledgers(self._path) or [self._node.ledger]
+        except LEDGER_READ_ERRORS as error:
             self._warn(f"{self._path} cannot be read, so it is rebuilt from the database and the other servers: {error}")
             return
         for other in self._other_ledgers:
             self._node.rights.withdraw(other.environment, other.withdrawals)
         self._saved = ledger
         self._set_if_changed(ledger)
+
+    def own_environments(self) -> frozenset[str]:
+        """The environments of which this server has a secret, in its ledgers or in its keyring. Any thread may call this."""
+        seen, keyring = own_environments([self._node.ledger, *self._other_ledgers]), self._node.keyring
+        return seen if keyring is None else seen | {keyring.environment}
 
     def _set_if_changed(self, ledger: Ledger) -> bool:
         if ledger == self._node.ledger:
@@ -150,9 +144,8 @@ class LedgerStore:
     async def _write(self) -> None:
         node = self._node
         while (ledger := node.ledger) != self._saved:
-            content = msgspec.json.encode(_LedgerFile("holdfast ledger 1", [ledger, *self._other_ledgers]))
             try:
-                await self._disk(write_atomically, self._path, content)
+                await self._disk(write_ledgers, self._path, [ledger, *self._other_ledgers])
             except OSError as error:
                 problem = f"{self._path} cannot be written, so a restart would hide a rollback: {error.strerror or error}"
                 if problem != node.view.ledger_problem:

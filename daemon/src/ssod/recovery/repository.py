@@ -12,6 +12,7 @@ from sqlalchemy import Connection, delete, func, insert, select, update
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.rights import RowId
 from ssod.db import schema as t
+from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import Environment
@@ -22,7 +23,8 @@ from ssod.errors import RestoreRefused
 from ssod.recovery.old_versions import check_old_versions
 from ssod.recovery.renamed_history import rename_in_history
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
-from ssod.schemas.recovery import OldVersionReport
+from ssod.schemas.base import format_timestamp
+from ssod.schemas.recovery import DumpContent, OldVersionReport
 
 # The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
 # often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
@@ -32,6 +34,14 @@ MAX_EPOCH = 2**31 - 1
 
 # A function that encrypts a value again for its new place. A value can be decrypted only in the place for which it was encrypted.
 ReEncryptForNewPlace = Callable[[ValuePlace, ValuePlace, bytes], bytes]
+
+
+def epoch_after_restore(*known: int) -> int:
+    """Raises RestoreRefused."""
+    epoch = max(known) + EPOCH_INCREASE_AFTER_RESTORE
+    if epoch > MAX_EPOCH:
+        raise RestoreRefused("the epoch cannot be raised any further")
+    return epoch
 
 
 class ValueCountByAppAndKey(NamedTuple):
@@ -57,6 +67,13 @@ class RecoveryRepository(Repository):
     def list_application_names(self) -> list[str]:
         with self._database.read_only_connection() as connection:
             return sorted(connection.execute(select(t.application.c.name)).scalars())
+
+    def describe_content(self) -> DumpContent:
+        with self._database.read_only_connection() as connection:
+            configs, mappings = (connection.scalar(select(func.count()).select_from(each)) or 0 for each in (t.config, t.mapping))
+            servers = sorted(connection.execute(select(t.server.c.name)).scalars())
+            changed_at = connection.scalar(select(func.max(t.history.c.at)))
+        return DumpContent(configs, mappings, servers, format_timestamp(from_microseconds(changed_at)) if changed_at else None)
 
     def count_values_by_app_and_key(self) -> list[ValueCountByAppAndKey]:
         result: list[ValueCountByAppAndKey] = []
@@ -106,9 +123,7 @@ class RecoveryRepository(Repository):
         with self._database.transaction() as connection:
             signer_of(connection).use_keyring(keyring)
             environment = read_environment(connection, lock=True)
-            epoch = max(environment.epoch, keyring.epoch) + EPOCH_INCREASE_AFTER_RESTORE
-            if epoch > MAX_EPOCH:
-                raise RestoreRefused("the epoch cannot be raised any further")
+            epoch = epoch_after_restore(environment.epoch, keyring.epoch)
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
             for server in servers:
                 revoke_certificates(connection, server, now)

@@ -26,9 +26,7 @@ from ssod.schemas.recovery import ApplicationDecryptionReport, VerificationRepor
 MAX_DAMAGED_VALUES_LISTED = 20
 
 
-def verify_dump_against_backup(
-    repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int
-) -> VerificationReport:
+def verify_dump_against_backup(repository: RecoveryRepository, revision: str, keyring: Keyring, sample: int) -> VerificationReport:
     """Decrypt every canary (a known text for each master secret). Also decrypt up to `sample` values of each application for each
     master secret, and as many old versions.
 
@@ -57,6 +55,7 @@ def verify_dump_against_backup(
     counts: dict[str, int] = dict.fromkeys(repository.list_application_names(), 0)
     for group in groups:
         counts[group.application] = counts.get(group.application, 0) + group.values
+    content = repository.describe_content()
     return VerificationReport(
         environment.id,
         max(environment.epoch, keyring.epoch),
@@ -68,9 +67,10 @@ def verify_dump_against_backup(
         sum(counts.values()),
         sum(opened.values()),
         [ApplicationDecryptionReport(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
-        servers,
+        len(content.servers),
         repository.list_principals(),
         repository.check_old_versions(matching, sample),
+        content,
     )
 
 

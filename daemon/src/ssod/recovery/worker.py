@@ -13,9 +13,10 @@ from typing import Literal
 
 import msgspec
 
+from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.own_environment import match_ledgers
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import EnvironmentRepository
 from ssod.db.schema_version import find_schema_incompatibility
 from ssod.errors import SsodError
 from ssod.recovery.repository import RecoveryRepository
@@ -27,7 +28,7 @@ from ssod.system.memory import protect_memory
 
 class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     """`url` is the address of the restored database. `renamed` has new names for principals. Only the act "take over" uses
-    `renamed`.
+    `renamed`. Only "prove" uses `ledgers`, which are those of existing servers.
     """
 
     act: Literal["prove", "take over"]
@@ -36,6 +37,7 @@ class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     opener: BackupDecryptionKey
     sample: int = 0
     renamed: dict[str, str] = {}
+    ledgers: list[Ledger] | None = None
 
 
 def _handle_recovery_request(request: RecoveryRequest) -> RecoveryResponse:
@@ -53,10 +55,10 @@ def _handle_recovery_request(request: RecoveryRequest) -> RecoveryResponse:
             )
         repository = RecoveryRepository(database)
         if request.act == "prove":
-            servers = len(EnvironmentRepository(database).read_snapshot().servers or ())
-            return RecoveryResponse(
-                proof=verify_dump_against_backup(repository, version.revision or "", servers, keyring, request.sample)
-            )
+            if request.ledgers is not None:
+                environment = repository.read_environment()
+                match_ledgers(request.ledgers, environment.id, environment.canaries)
+            return RecoveryResponse(proof=verify_dump_against_backup(repository, version.revision or "", keyring, request.sample))
         result = take_over_restored_database(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
         return RecoveryResponse(taken=TakeOverReport(keyring.environment, result.epoch, result.removed_servers, result.moved))
     finally:

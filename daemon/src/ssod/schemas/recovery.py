@@ -22,6 +22,15 @@ class OldVersionReport(msgspec.Struct, frozen=True):
     damaged: int
 
 
+class DumpContent(msgspec.Struct, frozen=True):
+    """`last_change_at` is the newest change in the history."""
+
+    configurations: int
+    mappings: int
+    servers: list[str]
+    last_change_at: str | None
+
+
 class VerificationReport(msgspec.Struct, frozen=True):
     """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
     higher.
@@ -40,6 +49,7 @@ class VerificationReport(msgspec.Struct, frozen=True):
     servers: int
     principals: list[str]
     old_versions: OldVersionReport
+    content: DumpContent
 
 
 class TakeOverReport(msgspec.Struct, frozen=True):

@@ -2,6 +2,7 @@
 
 from typing import Literal
 
+from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
@@ -84,11 +85,21 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     uptime_seconds: int = 0
 
 
+# `newest_snapshot` is set only while the database cannot be reached.
 class Database(ApiAnswer, frozen=True, kw_only=True):
     reachable: bool
     kind: DatabaseKind
     detail: str | None = None
     schema_fits: bool | None = None
+    newest_snapshot: str | None = None
+
+
+def describe_way_back(database: Database) -> str:
+    """What to do if a database that cannot be reached is lost for good."""
+    snapshot = (
+        f"the newest snapshot known here is {database.newest_snapshot}" if database.newest_snapshot else "no snapshot is known here"
+    )
+    return f"see {DATABASE_LOST_RUNBOOK}; {snapshot}"
 
 
 class Environment(ApiAnswer, frozen=True, kw_only=True):

@@ -9,17 +9,18 @@ from ssod.config import Config, SnapshotsConfig
 from ssod.core.ha.state import Mastership
 from ssod.core.snapshots import find_snapshots
 from ssod.db.changes import Change
-from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, SnapshotsOff, StaleEpoch
+from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, SnapshotsOff, SsodError, StaleEpoch
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.schemas.base import format_timestamp
 from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotStatus
 from ssod.snapshots.copier import describe_failure
-from ssod.snapshots.jobs import ListFiles, Standby, Storage
+from ssod.snapshots.find import find_in_sources
+from ssod.snapshots.jobs import Find, ListFiles, Standby, Storage
 from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.snapshots.repository import SnapshotRepository
 from ssod.snapshots.scheduler import SnapshotScheduler
-from ssod.snapshots.targets import find_targets, place_kind
+from ssod.snapshots.targets import find_targets, own_directory, place_kind
 from ssod.snapshots.worker_client import run_in_worker
 
 # These time limits are below those of ssoctl (seconds).
@@ -105,6 +106,14 @@ class SnapshotService(ServiceBase):
         await self.monitor.refresh()
         assert self.monitor.status is not None  # noqa: S101  it was just read
         return self.monitor.status
+
+    async def find_newest(self) -> str | None:
+        """The newest snapshot on this server's disk, or else the newest one that the database has named. This needs no database."""
+        job = Find([str(own_directory(self._config))], None, self._node.environment_id or None)
+        with suppress(SsodError, OSError):  # the disk does not answer
+            if own := [each for each in (await self._context.disk_executor(find_in_sources, job)).snapshots if each.complete]:
+                return own[-1].name if own[-1].loss is None else own[-1].loss.kept
+        return max(((each.taken_at or 0, each.snapshot) for each in self.monitor.states if each.snapshot), default=(0, None))[1]
 
     async def create(self, call: Call) -> SnapshotCreated:
         """Make a snapshot now, and wait until each place has it or has failed. Slow copies continue after the answer."""

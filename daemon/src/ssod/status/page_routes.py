@@ -11,6 +11,7 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.schemas.snapshots import describe_overdue
+from ssod.schemas.status import describe_way_back
 from ssod.status.assets import STATUS_PAGE_HEADERS, STATUS_PAGE_HTML
 from ssod.status.page import LastKnownEnvironment, StatusPage
 from ssod.status.reporter import StatusReporter
@@ -45,6 +46,8 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
         ]
         overdue = describe_overdue(status.snapshots.places) if status.snapshots is not None else None
         concerns = unfit + ([overdue] if overdue else [])
+        if not status.database.reachable:
+            concerns.append(f"if the SSO database is lost, {describe_way_back(status.database)}")
         return schemas.Page(
             now=format_timestamp(self._node.clock.now().utc),
             level=page.severity(status.server.unfit + concerns),

@@ -40,12 +40,14 @@ class StatusReporter(ServiceBase):
         refresh_takeovers: Callable[[], Awaitable[None]],
         rights: RightsMonitor,
         snapshots: SnapshotMonitor,
+        find_newest_snapshot: Callable[[], Awaitable[str | None]],
     ) -> None:
         super().__init__(context)
         self._eligibility = eligibility
         self._pauses = pauses
         self._rights = rights
         self._snapshots = snapshots
+        self._find_newest_snapshot = find_newest_snapshot
         self._identity = identity
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
@@ -75,6 +77,7 @@ class StatusReporter(ServiceBase):
         await self._audit.check_writable()
         unfit = await self._eligibility.takeover_problems() if self._node.settings.may_become_master else []
         standbys = await self._standby_fitness_answers()
+        newest_snapshot = await self._find_newest_snapshot() if self._node.state.database_error is not None else None
         node, state, environment = self._node, self._node.state, self._node.view.environment
         return schemas.Status(
             server=schemas.ThisServer(
@@ -109,6 +112,7 @@ class StatusReporter(ServiceBase):
                 kind=cast("schemas.DatabaseKind", self._database.dialect_name),
                 detail=state.database_error,
                 schema_fits=schema_fits,
+                newest_snapshot=newest_snapshot,
             ),
             environment=environment and self.environment_answer(environment),
             servers=self.server_answers() if environment else None,

@@ -88,6 +88,6 @@ def test_backup_does_not_fit_if_a_canary_fails(run: Run, fault: Fault) -> None:
         with pytest.raises(BackupTooOld):
             await m1.secret.restore(ADMIN, content, opener, dry_run=False)
         with pytest.raises(BackupTooOld):
-            verify_dump_against_backup(RecoveryRepository(m1.database), "", 1, keyring, 1)
+            verify_dump_against_backup(RecoveryRepository(m1.database), "", keyring, 1)
 
     run(scenario)

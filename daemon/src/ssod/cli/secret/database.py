@@ -2,35 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ssod.cli.common.errors import CliError, TemporaryError, UsageError
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.options import path_argument
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
+from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.secret.recovery import SQLITE_URL_PREFIX, ConfigFile, check_restored_database_url, copy_sqlite, dump, recover
 from ssod.cli.secret.repair import repair
+from ssod.cli.secret.restore_database import restore
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 
 if TYPE_CHECKING:
     from ssod.config import DatabaseConfig
 
-app = typer.Typer(no_args_is_help=True, help="Migrate, copy, recover and repair the SSO database.")
+app = typer.Typer(no_args_is_help=True, help="Migrate, copy, restore, recover and repair the SSO database.")
 app.command("dump")(dump)
 app.command("recover")(recover)
+app.command("restore")(restore)
 app.command("repair")(repair)
 
 
 @app.command()
 def migrate(
     context: typer.Context,
+    *,
     config: ConfigFile = DEFAULT_CONFIG_PATH,
     database: Annotated[
         str | None,
@@ -41,14 +43,25 @@ def migrate(
         bool,
         typer.Option("--stopped", help="Migrate even if an older ssod could not use the new schema. First stop every older ssod."),
     ] = False,
+    existing: Annotated[
+        bool, typer.Option("--existing", help="Refuse a database without a master secret, because another server has one.")
+    ] = False,
 ) -> None:
     """Change the schema of the database to that of this version of ssod. A newer schema stays as it is if this version can use it.
 
     The last word of the output is `changed` or `unchanged`.
     """
-    target_config = load_config(config).database if database is None else _database_config_for_copy(database)
     # --database names a restored copy, which no server uses.
     restored = database is not None
+    if database is None:
+        settings = load_config(config)
+        target_config = settings.database
+        with translate_database_errors():
+            from ssod.node.own_database import require_own_database
+
+            require_own_database(settings, exists_elsewhere=existing)
+    else:
+        target_config = _database_config_for_copy(database)
     if only_check:
         changed = _migrate_or_check_schema(target_config, only_check=True, stopped=stopped, restored=restored)
         echo(f"the schema {'would be changed' if changed else 'fits this version and would stay unchanged'}")
@@ -74,7 +87,7 @@ def copy(
         raise UsageError(f"there is no file {file}", next_step="make one with `ssoctl database dump`")
     step = ChangeStep("the SSO database was copied", "ssoctl database migrate --check --database URL")
     # The dump can be too large for /tmp, which may be in memory.
-    with TemporaryDirectory(dir="/var/tmp") as directory, get_session(context).steps.track(step), _translate_database_errors():
+    with TemporaryDirectory(dir="/var/tmp") as directory, get_session(context).steps.track(step), translate_database_errors():
         from ssod.db.copy import copy_database as copy_all
         from ssod.db.engine import create_database_engine
 
@@ -94,41 +107,7 @@ def _migrate_or_check_schema(target_config: DatabaseConfig, *, only_check: bool,
     from ssod.db.migrations import is_pending
     from ssod.db.migrations import migrate as bring_up
 
-    with _translate_database_errors():
+    with translate_database_errors():
         return (is_pending if only_check else bring_up)(
             target_config.url, target_config.password_file, stopped=stopped or restored, restored=restored
         )
-
-
-@contextmanager
-def _translate_database_errors() -> Iterator[None]:
-    """Turn the errors of a database into those of a command. The transaction was rolled back."""
-    from sqlalchemy.exc import DBAPIError, OperationalError, SQLAlchemyError
-
-    from ssod.db.database import describe_database_error, find_database_error_advice
-    from ssod.errors import ConfigurationRefused, DatabaseSchemaRefused, RestoreRefused
-
-    try:
-        yield
-    except OperationalError as error:
-        raise TemporaryError(
-            f"the SSO database cannot be used: {describe_database_error(error)}; nothing was changed",
-            next_step=f"{find_database_error_advice(error) or 'check that it is running and that this user has access'}, then run this again",
-        ) from None
-    except DBAPIError as error:
-        raise CliError(
-            f"the SSO database refused: {describe_database_error(error)}; nothing was changed",
-            next_step=find_database_error_advice(error) or "",
-        ) from None
-    except (RestoreRefused, DatabaseSchemaRefused) as error:
-        raise CliError(f"{error.detail}; nothing was changed", next_step=error.next_step or "") from None
-    except ConfigurationRefused as error:
-        raise UsageError(
-            f"{error.detail}; nothing was changed", conditions=error.conditions, next_step="put it there, on one line"
-        ) from None
-    except (SQLAlchemyError, OSError, ValueError) as error:
-        # The messages of these errors can contain the URL. Their type and the setting are enough to find the problem.
-        raise UsageError(
-            f"database.url cannot be used ({type(error).__name__})",
-            next_step="docs/reference/configuration.md describes its format; nothing was changed",
-        ) from None

@@ -2,9 +2,11 @@
 copy for new servers. They work without a running ssod.
 """
 
+from __future__ import annotations
+
 import base64
 from pathlib import Path
-from typing import Annotated, cast
+from typing import TYPE_CHECKING, Annotated, cast
 from urllib.parse import urlsplit
 
 import msgspec
@@ -20,13 +22,20 @@ from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
 from ssod.cli.common.worker import raise_refusal, run_worker
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_backup_keys
+from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
+
+if TYPE_CHECKING:
+    from ssod.core.ha.ledger import Ledger
 
 SQLITE_URL_PREFIX = "sqlite:///"
 
 BackupFile = Annotated[Path, path_argument("The backup of the master secret.", metavar="BACKUP")]
 ConfigFile = Annotated[Path, path_option("--config", "The configuration file with the URL of the database.")]
+LedgerFile = Annotated[
+    Path | None, path_option("--ledger", "The ledgers of servers. Refuse data with a master secret that they have not seen.")
+]
 CopyUrl = Annotated[
     str,
     typer.Option(
@@ -45,11 +54,14 @@ def prove(  # noqa: PLR0913  the parameters are the flags
     sample: Annotated[
         int, typer.Option("--sample", min=1, metavar="N", help="How many values to decrypt for each application, kind and key.")
     ] = 100,
+    ledger: LedgerFile = None,
     as_json: AsJson = False,
 ) -> None:
     """Prove that a backup opens a restored copy of the SSO database. Prints counts, and never a value. Needs no ssod."""
-    keys = read_backup_keys(passphrase_file, identity_file, share_files)
-    response = try_backup_keys(keys, lambda key: _run_recovery_worker("prove", backup, database, key, sample=sample))
+    keys, ledgers = read_backup_keys(passphrase_file, identity_file, share_files), ledger and read_ledger_option(ledger)
+    response = try_backup_keys(
+        keys, lambda key: _run_recovery_worker("prove", backup, database, key, sample=sample, ledgers=ledgers)
+    )
     proof = cast("VerificationReport", response.proof)
     if as_json:
         print_indented_json(msgspec.json.encode(proof))
@@ -95,8 +107,14 @@ def dump(
     *,
     output: Annotated[Path, path_option("--output", "The file for the copy (mode 0600).")],
     config: ConfigFile = DEFAULT_CONFIG_PATH,
+    database: Annotated[
+        str | None, typer.Option("--database", metavar="URL", help="Convert this restored copy of PostgreSQL to SQLite instead.")
+    ] = None,
 ) -> None:
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""
+    if database is not None:
+        _convert_to_sqlite(check_restored_database_url(database), output)
+        return
     url = load_config(config).database.url
     if not url.startswith(SQLITE_URL_PREFIX):
         raise UsageError("the SSO database is in PostgreSQL", next_step="run pg_dump --format=custom on its host")
@@ -111,6 +129,16 @@ def dump(
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="check the disk") from None
     finally:
         new.unlink(missing_ok=True)
+    echo(f"{output} is a copy of the SSO database")
+
+
+def _convert_to_sqlite(url: str, output: Path) -> None:
+    from ssod.db.dump import write_dump
+    from ssod.db.engine import create_database_engine
+
+    check_output_path(output)
+    with translate_database_errors(), create_database_engine(url, no_timeouts=True, restored=True).connect() as connection:
+        write_dump(connection, output)
     echo(f"{output} is a copy of the SSO database")
 
 
@@ -162,19 +190,19 @@ def _read_principal_renames(file: Path) -> dict[str, str]:
     return renamed
 
 
-def _run_recovery_worker(
-    action: str, backup: Path, database: str, key: BackupKey, *, sample: int = 0, renamed: dict[str, str] | None = None
-) -> RecoveryResponse:
+def read_ledger_option(file: Path) -> list[Ledger]:
+    from ssod.node.ledger_file import LEDGER_READ_ERRORS, read_ledgers
+
+    try:
+        return read_ledgers(file.resolve(strict=True))
+    except LEDGER_READ_ERRORS as error:
+        raise UsageError(f"{file} is not a ledger: {error}", next_step="name a copy of a server's ledger.json") from None
+
+
+def _run_recovery_worker(action: str, backup: Path, database: str, key: BackupKey, **options: object) -> RecoveryResponse:
     """A separate process opens the backup, so that the keyring is gone when it ends."""
     content = base64.b64encode(read_file_or_stdin(backup, "the backup")).decode()
-    request = {
-        "act": action,
-        "url": check_restored_database_url(database),
-        "backup": content,
-        "opener": key,
-        "sample": sample,
-        "renamed": renamed or {},
-    }
+    request = {"act": action, "url": check_restored_database_url(database), "backup": content, "opener": key, **options}
     response = run_worker("ssod.recovery.worker", request, RecoveryResponse)
     raise_refusal(response.refusal)
     return response

@@ -38,6 +38,7 @@ def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
         echo(f"{'would write' if dry_run else 'wrote'} back {each}")
     if not result.changed and not result.lost:
-        echo("the SSO database has lost nothing that the servers have seen: unchanged")
+        echo("the servers cannot tell whether the SSO database has lost values, mappings or new rights")
+        echo("it has every rotation, revocation and withdrawal that the servers remember: unchanged")
     elif result.changed and not dry_run:
         echo("next: run backup_secret.yml, and repeat all other changes since the moment to which the database went back")

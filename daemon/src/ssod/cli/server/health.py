@@ -19,7 +19,7 @@ from ssod.cli.server.status_tables import (
     unchecked_rights_warning,
 )
 from ssod.schemas.snapshots import describe_overdue
-from ssod.schemas.status import Environment, Status, ThisServer
+from ssod.schemas.status import Environment, Status, ThisServer, describe_way_back
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
 MAX_SERVERS_PER_FINDING = 10
@@ -73,6 +73,7 @@ def find_health_problems(status: Status, certificate_days: int, now: datetime) -
     yield from _certificate_health_findings(status.server, certificate_days)
     if not status.database.reachable:
         yield HealthFinding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
+        yield HealthFinding(Health.WARNING, f"if it is lost, {describe_way_back(status.database)}")
     if status.environment is None:
         return
     yield from _environment_health_findings(status, status.environment)

@@ -12,7 +12,7 @@ from ssod.core.ha import staleness
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
 from ssod.schemas.snapshots import describe_place
-from ssod.schemas.status import Environment, Sealing, Status, ThisServer
+from ssod.schemas.status import Environment, Sealing, Status, ThisServer, describe_way_back
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -35,6 +35,8 @@ def status_table(status: Status) -> Table:
         ("certificate until", _format_certificate_expiry(server)),
         ("database", ", ".join(part for part in (database.kind, reachability, database.detail) if part)),
     ]
+    if not database.reachable:
+        rows.append(("if it is lost", describe_way_back(database)))
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     if status.rollback is not None:
         rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]

@@ -15,6 +15,9 @@ HINT_STOP_DUPLICATE_SERVER = (
 # of a later change of the master (a higher epoch). The promotion sets an epoch that is higher than all earlier ones.
 HINT_PROMOTE_AFTER_RESTORE = "make one server the master of the restored database: run promote_master.yml -e sso_new_master=HOST"
 HINT_FIX_DATABASE = "bring the database back; this server recovers by itself within seconds"
+DATABASE_LOST_RUNBOOK = "docs/runbooks/database-lost.md"
+HINT_RESTORE_DATABASE = f"correct the URL of the database, or run restore_database.yml ({DATABASE_LOST_RUNBOOK})"
+HINT_RESTORE_OR_REMOVE = f"{HINT_RESTORE_DATABASE}. To give up all values and begin again, see docs/operations/removal.md"
 HINT_RENEW_MASTER_CERTIFICATE = (
     "the master's certificate, or its CA, has expired: run renew_certificates.yml (docs/runbooks/certificate-expired.md)"
 )

@@ -38,6 +38,7 @@ class HaServices:
         executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
         self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
         ports.database.use_rights(node.rights)
+        ports.database.restrict_to(ledger_store.own_environments)
         self.environment, self.servers = EnvironmentRepository(ports.database), ServerRepository(ports.database)
         self.followers = FollowerTracker(node.clock.monotonic)
         self.notifier = PeerNotifier(node, peers, self.followers)
