@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import logging
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -72,6 +74,20 @@ def report(scenario: Scenario) -> Iterator[Report]:
 @pytest.fixture(scope="session")
 def cluster(env: Environment) -> Cluster:
     return Cluster(env)
+
+
+@pytest.fixture(scope="session")
+def write_inventory(env: Environment) -> Callable[..., Path]:
+    """A function that writes an inventory with only the hosts of these groups."""
+
+    def write(name: str, variables: dict[str, Any], **groups: list[str]) -> Path:
+        hosts = {host: {key: value for key, value in env.variables[host].items() if key.startswith("ansible_")} for each in groups.values() for host in each}
+        children = {group: {"hosts": dict.fromkeys(members)} for group, members in groups.items()}
+        path = env.state / f"{name}.yml"
+        path.write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")
+        return path
+
+    return write
 
 
 @pytest.fixture(scope="module")

@@ -31,6 +31,8 @@ DOCUMENTATION:
       description:
         - For each host, a list of what it has. V(keyring) is a sealed copy of the master secret, V(sqlite) an SSO database that its C(ssod)
           uses, and V(postgresql) any PostgreSQL.
+        - V(ledger) is a ledger with a master secret. V(database), V(empty database) and V(other database) say what a server has found at the
+          URL of the inventory. V(postgresql database) and V(no postgresql database) say whether a host's PostgreSQL has an SSO database.
       type: dict
       default: {}
     engine:
@@ -46,6 +48,27 @@ DOCUMENTATION:
       type: list
       elements: str
       default: []
+    silent:
+      description: Hosts outside the run that were asked, and did not answer.
+      type: list
+      elements: str
+      default: []
+      version_added: 0.3.0
+    backup_dir:
+      description: The C(sso_backup_dir).
+      type: str
+      default: ""
+      version_added: 0.3.0
+    may_be_new:
+      description: The C(sso_environment_is_new).
+      type: bool
+      default: false
+      version_added: 0.3.0
+    restores_database:
+      description: Whether the run restores the SSO database. Then the database may be empty, and servers may have left the inventory.
+      type: bool
+      default: false
+      version_added: 0.3.0
 
 EXAMPLES: |
   - name: Refuse an inventory that contradicts the environment

@@ -58,6 +58,11 @@ DOCUMENTATION:
     check_mode:
       description: Whether this is a run in check mode.
       type: bool
+    only_files:
+      description: Whether to leave out every step that needs the SSO database, or that starts C(ssod).
+      type: bool
+      default: false
+      version_added: 0.3.0
 
 EXAMPLES: |
   - name: Show what must be done

@@ -36,7 +36,7 @@ def read_platform(shell: Shell) -> Fields:
     """What the roles need of Ansible's facts. The module setup takes longer to read them than this module takes for everything."""
     systemd = re.search(r"[0-9]+", shell("systemctl --version"))
     return {
-        "os_release": (_read("/etc/os-release") or _read("/usr/lib/os-release")).decode(errors="replace"),
+        "os_release": (read_file("/etc/os-release") or read_file("/usr/lib/os-release")).decode(errors="replace"),
         "pythons": [path[len("/usr/bin/python") :] for path in glob.glob("/usr/bin/python3.*[0-9]")],
         "python": "{}.{}".format(*sys.version_info),
         "python_executable": sys.executable,
@@ -46,8 +46,8 @@ def read_platform(shell: Shell) -> Fields:
         "user": _name_of(pwd.getpwuid, os.geteuid()),
         "has_firewalld": os.path.lexists(RUNNING_UNIT.format("firewalld")),
         "has_selinux": os.path.exists("/etc/selinux/config") and os.path.exists("/usr/sbin/semodule"),
-        "enforces_selinux": _read("/sys/fs/selinux/enforce") == b"1",
-        "is_fips": _read("/proc/sys/crypto/fips_enabled").strip() == b"1",
+        "enforces_selinux": read_file("/sys/fs/selinux/enforce") == b"1",
+        "is_fips": read_file("/proc/sys/crypto/fips_enabled").strip() == b"1",
         "fapolicyd_blocks": os.path.lexists(RUNNING_UNIT.format("fapolicyd")) and not shell("grep -rlF /opt/ssod /etc/fapolicyd"),
     }
 
@@ -67,7 +67,7 @@ def describe_files(hashed: t.Iterable[str], listed: t.Iterable[str]) -> dict[str
     """The files that exist, each with its `permissions`, such as `0644 root root`. Those in `hashed` also have their `sha256`."""
     files: dict[str, Fields] = {path: {"permissions": _format_permissions(os.stat(path))} for path in (*hashed, *listed) if os.path.exists(path)}
     for path in files.keys() & set(hashed):
-        files[path]["sha256"] = hashlib.sha256(_read(path)).hexdigest()
+        files[path]["sha256"] = hashlib.sha256(read_file(path)).hexdigest()
     return files
 
 
@@ -76,7 +76,7 @@ def read_builds(root: str) -> Fields:
     names = [name for name in (os.listdir(root) if os.path.isdir(root) else ()) if name not in ("current", "previous") and not name.startswith(".")]
     link = os.path.join(root, "current")
     return {
-        "builds": {name: _read(os.path.join(root, name, ".wheelhouse")).decode(errors="replace").strip() for name in names},
+        "builds": {name: read_file(os.path.join(root, name, ".wheelhouse")).decode(errors="replace").strip() for name in names},
         "current": os.path.basename(os.readlink(link)) if os.path.islink(link) else "",
     }
 
@@ -105,7 +105,7 @@ def read_unit(shell: Shell, fingerprints: t.Mapping[str, t.Mapping[str, str]]) -
         "is_active": properties.get("ActiveState") in ("active", "reloading"),
         "is_enabled": properties.get("UnitFileState") == "enabled",
         "needs_daemon_reload": properties.get("NeedDaemonReload") != "no",
-        "stale": [name for name, each in fingerprints.items() if shell(each["command"]) != _read(each["stamp"]).decode(errors="replace").strip()],
+        "stale": [name for name, each in fingerprints.items() if shell(each["command"]) != read_file(each["stamp"]).decode(errors="replace").strip()],
     }
 
 
@@ -123,10 +123,10 @@ def read_accounts(names: t.Iterable[str]) -> dict[str, list[str]]:
 
 def find_lines(path: str, pattern: str) -> list[str]:
     """The lines that begin with a match. The file may be binary or missing."""
-    return [line for line in _read(path).decode(errors="replace").split("\n") if re.match(pattern, line)]
+    return [line for line in read_file(path).decode(errors="replace").split("\n") if re.match(pattern, line)]
 
 
-def _read(path: str) -> bytes:
+def read_file(path: str) -> bytes:
     """A file that cannot be read counts as empty. The role refuses a user who is not root, with a better message."""
     try:
         with open(path, "rb") as stream:

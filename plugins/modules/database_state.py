@@ -223,8 +223,8 @@ def find_missing_packages(module: AnsibleModule, shell: Shell, has_cluster: bool
 
 
 def find_unprepared(shell: Shell, cluster: PostgresCluster) -> list[str]:
-    if not cluster.is_from_unit:
-        return []
+    if not cluster.is_from_unit:  # Debian's package has prepared the cluster, but the disk with its data may be new
+        return [] if os.path.exists(f"{cluster.data_directory}/PG_VERSION") else ["data"]
     includes = re.search(r"^\s*include_dir\s*=?\s*'conf\.d'", _read_text(f"{cluster.configuration}/postgresql.conf"), re.MULTILINE)
     is_done = {
         "data": not cluster.needs_initdb,

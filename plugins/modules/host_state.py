@@ -54,6 +54,20 @@ options:
       pin_file:
         description: The file with the PIN of a token. The module only checks whether it exists.
         type: path
+      database_url:
+        description: The URL of the SSO database in the inventory. If it is given, the module finds out which environment that database has.
+        type: str
+        version_added: 0.3.0
+      database_password_file:
+        description: The file with the password for O(read.database_url).
+        type: str
+        default: ""
+        version_added: 0.3.0
+      is_database_host:
+        description: Whether the module asks this host's PostgreSQL for an SSO database.
+        type: bool
+        default: false
+        version_added: 0.3.0
   distribution:
     description: The distribution to assume, as in C(sso_distribution). By default the one in C(/etc/os-release).
     type: str
@@ -86,7 +100,7 @@ RETURN = r"""
 host:
   description:
     - The host's C(platform), C(closed_ports), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
-      C(rights_check), C(sealing) and C(unit).
+      C(rights_check), C(sealing), C(unit), C(ledger), C(database) and C(restore_note).
   returned: success
   type: dict
 server:
@@ -97,7 +111,7 @@ server:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils import _host_state
+from ansible_collections.holdfast.sso.plugins.module_utils import _environment_state, _host_state
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import probe_ports
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import find_clusters
@@ -111,6 +125,9 @@ READ_SPEC: dict[str, t.Any] = {
     "accounts": {"type": "list", "elements": "str", "default": []},
     "fingerprints": {"type": "dict", "default": {}},
     "pin_file": {"type": "path"},
+    "database_url": {"type": "str"},
+    "database_password_file": {"type": "str", "default": "", "no_log": False},
+    "is_database_host": {"type": "bool", "default": False},
 }
 SPEC: dict[str, t.Any] = {
     "read": {"type": "dict", "default": {}, "options": READ_SPEC},
@@ -128,11 +145,23 @@ def main() -> None:
     def shell(command: str) -> str:
         return str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
 
-    clusters = find_clusters(shell)
+    try:
+        status = status_view(module.api.get("status"))
+    except SsodError as error:
+        status = {"msg": error.full_message()}
+    clusters, ledger, url = find_clusters(shell), _environment_state.read_ledger(), params["database_url"]
+    database = _environment_state.probe_database(shell, url, params["database_password_file"], status) if url else None
     host = {
         "platform": _host_state.read_platform(shell),
         "closed_ports": probe_ports(module.params["connect"]),
-        "parts": _host_state.read_parts(any(not each.needs_initdb for each in clusters)),
+        "parts": [
+            *_host_state.read_parts(any(not each.needs_initdb for each in clusters)),
+            *_environment_state.find_server_parts(ledger, database),
+            *(_environment_state.find_postgresql_parts(shell, clusters) if params["is_database_host"] else []),
+        ],
+        "ledger": ledger,
+        "database": database,
+        "restore_note": _environment_state.read_restore_note(),
         "postgresql": [each._asdict() for each in clusters],
         "files": _host_state.describe_files(params["hashed"], params["listed"]),
         **_host_state.read_builds(params["root"]),
@@ -141,10 +170,6 @@ def main() -> None:
         "sealing": _host_state.read_sealing(params["pin_file"]),
         "unit": _host_state.read_unit(shell, params["fingerprints"]),
     }
-    try:
-        status = status_view(module.api.get("status"))
-    except SsodError as error:
-        status = {"msg": error.full_message()}
     module.exit_unchanged(host=host, **status)
 
 

@@ -281,7 +281,15 @@ def record_environment(kept: Path, postgres: Postgres | None) -> None:
         (kept / "ssod.toml").write_text(to_placeholders(server.config.read_text(), server, database))
         state = kept / "state"
         state.mkdir()
-        for pattern in ("audit.anchor", "audit.log*", "instance", "keyring.sealed", "ledger.json", "sealing.key", "snapshot-key.json"):
+        for pattern in (
+            "audit.anchor",
+            "audit.log*",
+            "instance",
+            "keyring.sealed",
+            "ledger.json",
+            "sealing.key",
+            "snapshot-key.json",
+        ):
             for file in server.root.glob(pattern):
                 if file.suffix != ".reserve":  # 16 MB of zeros, reserved for a full disk
                     shutil.copy(file, state)

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from support.environment import Environment
 from support.hosts import ON_HOST, TESTHOSTS
-from support.interrupts import kill_site_until_it_finishes
+from support.interrupts import kill_until_it_finishes
 from support.report import Report
 from support.scenario import Scenario
 
@@ -43,7 +43,7 @@ def effective_config(env: Environment) -> Any:
 
 
 def test_site_finishes_after_it_was_killed_at_every_point(interrupted_env: Environment, report: Report) -> None:
-    points = list(kill_site_until_it_finishes(interrupted_env))
+    points = list(kill_until_it_finishes(interrupted_env))
     report.figures["killed_at"] = points
     assert points
 

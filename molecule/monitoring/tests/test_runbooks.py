@@ -20,7 +20,6 @@ from support.waiting import wait_for
 
 DATABASE = "db1"
 SEALED = "/var/lib/ssod/keyring.sealed"
-DUMP = "/var/tmp/sso.dump"
 
 OpenRunbook = Callable[[str], AbstractContextManager[runbooks.Runbook]]
 
@@ -215,15 +214,6 @@ def test_snapshots_overdue(env: Environment, master: str, alerts: Alerts, runboo
         book.run(master)
         book.run(master)
     alerts.wait_until_false("SsoSnapshotsOverdue")
-
-
-def test_database_lost(env: Environment, master: str, runbook: OpenRunbook) -> None:
-    env.ssh(DATABASE, f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
-    tables = env.sql(DATABASE, "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'")
-    env.sql(DATABASE, f"DROP TABLE {tables} CASCADE")
-    wait_for(lambda: env.encryption_refusal(master), "the master misses the database")
-    with runbook("database-lost") as book:
-        book.run(DATABASE, FILE=DUMP, HOST=master)
 
 
 def test_sealed_copy_missing(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:

@@ -1,4 +1,4 @@
-"""Runs site.yml with the callback `interrupt`, which kills it again and again, each time at a new point."""
+"""Runs a playbook with the callback `interrupt`, which kills it again and again, each time at a new point."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from .environment import Environment
 from .hosts import HostError
 
 
-def kill_site_until_it_finishes(env: Environment) -> Iterator[str]:
+def kill_until_it_finishes(env: Environment, playbook: str = "site", *arguments: str) -> Iterator[str]:
     """Yields the point of each kill, before the next run starts. The last run must succeed."""
     points, previous = env.state / "interrupted", env.environ
     env.environ = previous | {
@@ -19,9 +19,9 @@ def kill_site_until_it_finishes(env: Environment) -> Iterator[str]:
         "HOLDFAST_INTERRUPTED": str(points),
     }
     try:
-        while (run := env.run_playbook("site", check=False)).code == -signal.SIGKILL:
+        while (run := env.run_playbook(playbook, *arguments, check=False)).code == -signal.SIGKILL:
             yield points.read_text(encoding="utf-8").splitlines()[-1]
     finally:
         env.environ = previous
     if run.code != 0:
-        raise HostError(f"site failed:\n{run.output[-6000:]}")
+        raise HostError(f"{playbook} failed:\n{run.output[-6000:]}")

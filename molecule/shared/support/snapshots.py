@@ -16,10 +16,28 @@ from .waiting import wait_for_no_problem
 
 BUCKET, ARCHIVE, SFTP = "s3:snapshots/holdfast", "append:archive", "sftp:snapshots"
 VALUES = "/v1/applications/payroll/config"
+FIELDS = [{"name": "password", "masked": True}]
 
 
 def store(env: Environment, host: str, name: str, password: str) -> None:
     env.api(host, "PUT", f"{VALUES}/{name}", {"properties": {"password": password}})
+
+
+def create_application(env: Environment, host: str) -> None:
+    env.api(host, "PUT", VALUES.removesuffix("/config"), {"enabled": True, "users": ["group:sso-admins", "user:root"], "fields": FIELDS})
+
+
+def read(env: Environment, host: str, name: str) -> str | None:
+    """None if the server gives no password."""
+    return env.request(host, "GET", f"{VALUES}/{name}?reveal=true")[1].get("properties", {}).get("password")
+
+
+def drop_tables(env: Environment, host: str, schema: str = "public") -> None:
+    """Lose all data of the SSO database. The servers are locked out meanwhile, because their reads could cause a deadlock."""
+    query = f"SELECT string_agg(schemaname || '.' || tablename, ', '), min(tableowner) FROM pg_tables WHERE schemaname = '{schema}'"
+    tables, owner = env.sql(host, query).split("|")
+    env.sql(host, f"ALTER ROLE {owner} NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{owner}'; DROP TABLE {tables} CASCADE")
+    env.sql(host, f"ALTER ROLE {owner} LOGIN")
 
 
 def snapshot_status(env: Environment, host: str) -> Any:

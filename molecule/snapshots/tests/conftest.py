@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pyrage
 import pytest
 from support.environment import Environment
 from support.leaks import LeakSearch
-from support.snapshots import Storage, store, wait_until_saved
-
-APPLICATION = {"enabled": True, "users": ["group:sso-admins"], "fields": [{"name": "password", "masked": True}]}
+from support.snapshots import Storage, create_application, store, wait_until_saved
 
 
 @pytest.fixture(scope="session")
@@ -25,22 +21,8 @@ def storage(env: Environment) -> Storage:
 def _first_value(env: Environment, storage: Storage, leak_search: LeakSearch) -> None:
     leak_search.secrets |= storage.secrets
     leak_search.homes |= dict.fromkeys(storage.secrets, "/etc/ssod/rclone.conf")
-    env.api("m1", "PUT", "/v1/applications/payroll", APPLICATION)
+    create_application(env, "m1")
     store(env, "m1", "first", "of the first test")
-
-
-@pytest.fixture(scope="session")
-def write_inventory(env: Environment) -> Callable[..., Path]:
-    """A function that writes an inventory with only the hosts of these groups."""
-
-    def write(name: str, variables: dict[str, Any], **groups: list[str]) -> Path:
-        hosts = {host: {key: value for key, value in env.variables[host].items() if key.startswith("ansible_")} for each in groups.values() for host in each}
-        children = {group: {"hosts": dict.fromkeys(members)} for group, members in groups.items()}
-        path = env.state / f"{name}.yml"
-        path.write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")
-        return path
-
-    return write
 
 
 @pytest.fixture(scope="session")

@@ -12,7 +12,7 @@ from collections.abc import Callable
 import pytest
 from support import releases
 from support.environment import Environment
-from support.interrupts import kill_site_until_it_finishes
+from support.interrupts import kill_until_it_finishes
 from support.releases import Release
 from support.report import Report
 
@@ -45,7 +45,7 @@ def running_versions(env: Environment) -> set[str]:
 
 def test_every_server_decrypts_after_each_kill_and_a_restart(env: Environment, decrypts: Callable[[str], bool], report: Report) -> None:
     before, points = checksums(env, "current"), []
-    for point in kill_site_until_it_finishes(env):
+    for point in kill_until_it_finishes(env):
         points.append(point)
         for host in env.servers:
             env.ssh(host, "systemctl restart ssod")

@@ -17,6 +17,7 @@ import functools
 import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE, Survey, new_environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups, ServerInfos
 
 # Hosts of these groups are SSO servers too.
@@ -35,6 +36,10 @@ class EnvironmentPreflight:
     database_address: str = ""
     sources: t.Sequence[str] | None = None
     parts: t.Mapping[str, t.Sequence[str]] | None = None
+    silent: t.Sequence[str] = ()
+    backup_dir: str = ""
+    may_be_new: bool = False
+    restores_database: bool = False
 
     def hosts(self, group: str) -> list[str]:
         return list(self.groups.get(group, ()))
@@ -47,10 +52,6 @@ class EnvironmentPreflight:
     def first_master(self) -> str:
         """The master of a new environment."""
         return next(iter(self.hosts("sso_master") or self.hosts("sso_servers")), "")
-
-    @property
-    def host_parts(self) -> t.Mapping[str, t.Sequence[str]]:
-        return self.parts or {}
 
     @functools.cached_property
     def unreachable(self) -> list[str]:
@@ -74,12 +75,9 @@ class EnvironmentPreflight:
         return sorted({server["name"] for info in self.server_infos.values() for server in info.get("servers") or ()})
 
     @property
-    def secret_holders(self) -> list[str]:
-        """The servers that hold a master secret, even if their ssod does not run."""
-        return sorted(
-            {name for name, info in self.server_infos.items() if (info.get("server") or {}).get("key_id")}
-            | {name for name, parts in self.host_parts.items() if "keyring" in parts}
-        )
+    def survey(self) -> Survey:
+        holders = [name for name, info in self.server_infos.items() if (info.get("server") or {}).get("key_id")]
+        return Survey(self.groups, self.parts or {}, self.engine, [*self.unreachable, *self.silent], self.backup_dir, self.may_be_new, holders)
 
     @property
     def is_new(self) -> bool:
@@ -94,7 +92,9 @@ def environment_errors(env: EnvironmentPreflight) -> list[str]:
     errors = _inventory_group_errors(env)
     if errors or env.looks is None:
         return errors
-    return [*_topology_errors(env), *_environment_membership_errors(env), *_empty_database_errors(env), *_host_reachability_errors(env)]
+    if env.restores_database:
+        return [*_topology_errors(env), *(_silent_database_errors(env) if env.topology != "database_cluster" else ())]
+    return [*_topology_errors(env), *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env)]
 
 
 def _inventory_group_errors(env: EnvironmentPreflight) -> list[str]:
@@ -191,30 +191,21 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
         )
 
 
-def _empty_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
-    """An error if the run would begin a new, empty environment, although these servers already have one."""
-    holders = [name for name in env.secret_holders if name in env.host_parts]
-    in_sqlite = [name for name in holders if "sqlite" in env.host_parts[name]]
-    if env.engine == "sqlite":
-        strays = [] if in_sqlite else holders
-    else:
-        databases = [env.host_parts[name] for name in env.hosts("sso_database") if name in env.host_parts]
-        strays = in_sqlite or (holders if databases and not any("postgresql" in parts for parts in databases) else [])
-    if strays:
+def _silent_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
+    databases = [name for name in env.hosts("sso_database") if name in env.unreachable]
+    if databases and env.engine == "postgresql":
         yield (
-            f"{', '.join(strays)} {'has' if len(strays) == 1 else 'have'} an environment already, and the SSO database of this inventory is a new "
-            "one: the run would begin an empty environment there. To keep the data, run backup_environment.yml with the inventory as it was, then "
-            "recover.yml with the new one (docs/operations/topologies.md, From one server to several); to delete it, see docs/operations/removal.md"
+            f"{_names_with_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first."
+            f" If it is gone for good, replace it in the inventory by a new host, and {RESTORE}"
         )
 
 
 def _host_reachability_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
-    databases = [name for name in env.hosts("sso_database") if name in env.unreachable]
     members = [name for name in (*env.hosts("sso_cluster"), *env.hosts("sso_quorum_device")) if name in env.unreachable]
     if members:
         yield f"{_names_with_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
-    elif databases and env.engine == "postgresql":
-        yield f"{_names_with_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
+    else:
+        yield from _silent_database_errors(env)
     if env.topology == STANDBY_TOPOLOGY and env.first_master in env.unreachable and env.is_new:
         yield f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master"
 

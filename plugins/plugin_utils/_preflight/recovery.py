@@ -127,7 +127,8 @@ def _host_not_empty_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
 def secret_backups(paths: t.Sequence[str], contents: t.Sequence[str]) -> list[dict[str, t.Any]]:
     """The backups of the master secret, the newest last. The arguments are the paths and contents of their files FILE.about.json."""
     backups = [
-        {"path": path.removesuffix(".about.json"), **{name: metadata[name] for name in ("made_at", "sha256", "protection")}}
+        {"path": path.removesuffix(".about.json"), "key_ids": metadata.get("key_ids", [])}
+        | {name: metadata[name] for name in ("made_at", "sha256", "protection")}
         for path, metadata in dict(zip(paths, map(json.loads, contents), strict=False)).items()
     ]
     return sorted(backups, key=lambda backup: backup["made_at"])

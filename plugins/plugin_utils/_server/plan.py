@@ -31,6 +31,8 @@ STEP_ORDER = (
 SHARED_STEPS = {"firewall", "keys", "migrate", "refuse_migration", "restart/outdated", "find_signer"}
 # These do nothing if no server can be asked, as in a new environment.
 SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
+# These only write files. They need no SSO database, and leave a running ssod alone.
+FILE_STEPS = {"keys", "sealing/create_key", "sealing/token", "snapshots", "configure"}
 
 
 def platform_name(platform: t.Mapping[str, t.Any]) -> str:
@@ -110,6 +112,7 @@ class Configuration:
     keeps_certificate: bool = True
     is_added: bool = False
     check_mode: bool = False
+    only_files: bool = False
 
 
 def server_plan(wanted: Configuration) -> dict[str, t.Any]:
@@ -145,7 +148,8 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
         "prune": len(host["builds"].keys() - {wanted.installation["wheels"]["directory"]}) > 1,
         "sealing/remove_old_key": wanted.old_sealing_files and not wanted.check_mode,
     }
-    return {"steps": [name for name, is_due in steps.items() if is_due], "files": files, "changed": changes_unit}
+    due = [name for name, is_due in steps.items() if is_due and (name in FILE_STEPS or not wanted.only_files)]
+    return {"steps": due, "files": files, "changed": changes_unit}
 
 
 def server_steps(names: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], variable: str, has_signer: bool = True) -> list[dict[str, t.Any]]:

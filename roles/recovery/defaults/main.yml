@@ -14,3 +14,4 @@ sso_drill_sample: 100
 sso_snapshot: ""
 sso_operator: root
 sso_recover_principals: {}
+sso_replace_database: false

@@ -81,7 +81,7 @@ argument_specs:
           - The snapshot to recover from, instead of O(sso_recover_dump) and O(sso_recover_secret).
           - It is a file on the control node, C(PLACE/NAME), or a place, which stands for its newest snapshot. The first server reads the place.
         type: str
-      sso_snapshot_rclone_config:
+      sso_snapshot_rclone_config: &rclone_config
         description: File on the control node with the remotes of rclone. By default C(rclone.conf) in O(sso_control_dir).
         type: path
       sso_recover_dump:
@@ -104,4 +104,28 @@ argument_specs:
     description: Last step of C(recover.yml). Run it on all servers.
     options:
       <<: *recover
+      sso_operator: *operator
+  restore_preflight:
+    short_description: Refuse a restore of the SSO database that cannot work, and open its snapshot or dump
+    description: First step of C(restore_database.yml). Run it on all hosts of the environment.
+    version_added: 0.3.0
+    options:
+      <<: *options
+      sso_snapshot:
+        description:
+          - The snapshot to restore. It is a name, C(PLACE/NAME), a place such as C(server m2), or a file on the control node.
+          - By default, the newest one of all standbys and places.
+        type: str
+        default: ""
+      sso_recover_dump:
+        description: A dump on the control node, to restore instead of a snapshot.
+        type: path
+      sso_recover_secret:
+        description: The backup of the master secret that opens the dump. By default C(secret.age) beside the dump, or else the newest backup.
+        type: path
+      sso_replace_database:
+        description: Whether to replace a database that has data. That data is first saved in C(replaced) in O(sso_environment_backup_dir).
+        type: bool
+        default: false
+      sso_snapshot_rclone_config: *rclone_config
       sso_operator: *operator

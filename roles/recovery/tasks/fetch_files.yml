@@ -1,5 +1,6 @@
 ---
-# Moves the files of the directory _sso_carry.from on _sso_carry.host to the directory _sso_carry.to on the control node.
+# Moves the files of the directory _sso_carry.from on _sso_carry.host to the directory _sso_carry.to on the control node. With
+# _sso_carry.copies, the host keeps them.
 - name: Make the directory on the control node
   ansible.builtin.file:
     path: "{{ _sso_carry.to }}"
@@ -28,7 +29,7 @@
     - name: Move them there
       ansible.builtin.shell: |
         set -eu
-        find {{ _sso_carry.from }} -type f -exec mv --target-directory="$place" {} +
+        find {{ _sso_carry.from | ansible.builtin.quote }} -type f -exec {{ 'cp' if _sso_carry.copies | default(false) else 'mv' }} --target-directory="$place" {} +
         chown --recursive --reference="$place" "$place"
         ls "$place"
       environment:

@@ -63,10 +63,12 @@ _sso_proof_limits:
   - CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_CHOWN
   - "InaccessiblePaths=-/etc/ssod -/var/lib/ssod -/run/ssod -/etc/postgresql -/var/lib/postgresql -/var/lib/pgsql -/run/postgresql -/var/backups"
   - "BindReadOnlyPaths={{ _sso_scratch }}/passwd:/etc/passwd"
-# A snapshot contains its backup. If a recovery has made the directory `unpacked`, the proof leaves the snapshot's files there.
-_sso_proof_properties: >-
-  {{ _sso_sandbox + _sso_handed_over + _sso_proof_limits
-     + (['ReadWritePaths=-' ~ _sso_scratch ~ '/unpacked'] if _sso_proved_engine == 'snapshot' else _sso_backup_handed_over) }}
+  - "ReadWritePaths=-{{ _sso_scratch }}/unpacked"
+# A snapshot contains its backup.
+_sso_proof_properties: "{{ _sso_sandbox + _sso_handed_over + _sso_proof_limits + ([] if _sso_proved_engine == 'snapshot' else _sso_backup_handed_over) }}"
+# The directory on the control node that gets the files of a proof. Usually there is none.
+_sso_kept_in: ""
+_sso_prover_with_rclone: "PATH=$PATH:{{ _sso_scratch }}/rclone/usr/bin {{ _sso_prover }}"
 _sso_proof_input: "{{ _sso_fetched.file if _sso_proved_engine == 'snapshot' else _sso_scratch ~ '/dump' }}"
 
 # What `ssoctl snapshot fetch` has said about the snapshot in the scratch place. Empty if it has refused.
@@ -126,6 +128,20 @@ _sso_recovery_refusals: >-
 # The parts of an environment that each host has already.
 _sso_holding: >-
   {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__sso_holds', 'stdout_lines']) | map('default', []))) }}
+
+# Variables of the restore of the database. A proof checks its dump against the ledgers, if the run has read some.
+_sso_ledgers: "{{ __sso_ledgers.results | holdfast.sso._join_ledgers if __sso_ledgers.results is defined else '' }}"
+_sso_restore_dir: "{{ _sso_recoveries_dir }}/restoring"
+_sso_restore_staging: /var/cache/holdfast-restore
+_sso_restore_note: /etc/ssod/restore.json
+_sso_replaced_on_host: "{{ _sso_state }}/replaced"
+_sso_replaced_files: "{{ __sso_replaced.files | map(attribute='path') | select('match', _sso_replaced_on_host ~ '/') | sort }}"
+_sso_replaced_dir: "{{ _sso_environment_backup_dir }}/replaced"
+_sso_restore_dump: "{{ sso_recover_dump | default('', true) | holdfast.sso.full_path }}"
+# The note of this restore, and the servers of its data that have left the inventory.
+_sso_restored: "{{ _sso_restore.note or _sso_new_note }}"
+_sso_departed: "{{ _sso_restored.content.servers | difference(groups['sso_servers']) | sort }}"
+_sso_restored_operator: "{{ hostvars[_sso_restored_master].sso_operator | default(sso_operator) }}"
 
 # The command and options that open the restored database. The database has a temporary name until it is ready for the new servers. In
 # PostgreSQL, ssod owns everything in it.

@@ -19,14 +19,21 @@
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
     reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_errors }}"
-    warnings: "{{ _sso_closed_ports.warnings + _sso_hosts | map(attribute='_sso_checked.warnings') | flatten }}"
+    warnings: >-
+      {{ _sso_closed_ports.warnings + _sso_hosts | map(attribute='_sso_checked.warnings') | flatten
+         + groups | holdfast.sso._new_environment_warnings(parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
   vars:
     _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
-    _sso_parts_by_host: "{{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_parts'))) }}"
+    _sso_others: "{{ _sso_asked_others | default([]) | selectattr('host', 'defined') }}"
+    _sso_parts_by_host: >-
+      {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_parts')))
+         | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
     _sso_environment_errors: >-
       {{ groups | holdfast.sso.environment_errors(
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
+           silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),
+           may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database,
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
            managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}
   run_once: true

@@ -21,7 +21,8 @@
                installation=_sso_installation, files=_sso_all_files, contents=query('ansible.builtin.template', *_sso_all_files | map(attribute='src')),
                enrolment=none if _sso_awaits_restore else _sso_enrolment, sealing_provider=sso_sealing_provider, sealing_files=_sso_sealing_wanted,
                old_sealing_files=_sso_sealing_previous, has_snapshot_work=_sso_has_snapshot_work, lists_keys=_sso_lists_server_keys,
-               keeps_certificate=__sso_signed.complete | default(false), is_added=_sso_is_added, check_mode=ansible_check_mode) }}
+               keeps_certificate=__sso_signed.complete | default(false), is_added=_sso_is_added, check_mode=ansible_check_mode,
+               only_files=_sso_restores_database) }}
 
     - name: Configure and run ssod
       ansible.builtin.include_tasks:

@@ -62,7 +62,10 @@ _sso_enrolment: {name: "{{ inventory_hostname }}", address: "{{ sso_address }}",
 # Run the new version's own command, as the user of ssod, because this user must own the file of an SQLite database.
 _sso_migrate: >-
   {{ ['runuser', '-u', _sso_user, '--', 'sh', '-c', 'umask 077; exec "$@"', 'sh', _sso_home ~ '/bin/ssoctl', 'database', 'migrate', '--config',
-      _sso_config if _sso_installation.is_current or ansible_check_mode else _sso_config ~ '.next'] }}
+      _sso_config if _sso_installation.is_current or ansible_check_mode else _sso_config ~ '.next']
+     + (['--existing'] if 'ledger' in _sso_surveyed | map(attribute='host.parts', default=[]) | flatten else []) }}
+# What tasks/environment.yml has found on all hosts. The host that migrates may be new, and know nothing of the environment.
+_sso_surveyed: "{{ _sso_infos.values() | list + __sso_others.results | default([]) }}"
 _sso_logrotate: /etc/logrotate.d/ssod
 
 _sso_snapshot_key: "{{ _sso_etc }}/snapshot-key.json"
@@ -107,6 +110,9 @@ _sso_state_to_read:
   fingerprints:
     start: {command: "{{ _sso_fingerprint_at_start }}", stamp: "{{ _sso_stamp_of_start }}"}
     reload: {command: "{{ _sso_fingerprint_at_reload }}", stamp: "{{ _sso_stamp_of_reload }}"}
+_sso_database_to_read:
+  database_url: "{{ _sso_database_urls[sso_database_engine] | default('') }}"
+  database_password_file: "{{ sso_database_password_file | default('', true) }}"
 _sso_platform: "{{ __sso_state.host.platform }}"
 _sso_own_ports: >-
   {{ {'address': sso_address | string if 'sso_servers' in group_names else '', 'port': sso_port | int, 'topology': sso_topology | string,
@@ -146,6 +152,8 @@ _sso_signer_operator: "{{ hostvars[_sso_signer].sso_operator | default(sso_opera
 # recover.yml sets these two. It enrols the servers and adopts rights later, when it has restored the master secret.
 _sso_awaits_restore: false
 _sso_starts_unchecked: false
+# restore_database.yml sets this until it has filled the database.
+_sso_restores_database: false
 
 # site.yml has run tasks/environment.yml.
 _sso_is_checked: false

@@ -32,7 +32,6 @@
       vars:
         _sso_opened_source: "{{ _sso_download_here ~ '/' ~ _sso_downloaded.file | basename if _sso_downloaded else _sso_choice.source }}"
         _sso_opened_environment: "{{ _sso_choice.environment_id }}"
-        _sso_kept_in: ""
         _sso_chooses_opener: true
       when: _sso_choice.host == '' or _sso_downloaded is truthy
 

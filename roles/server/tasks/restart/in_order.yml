@@ -16,6 +16,8 @@
     _sso_keeps_copy: >-
       {{ _sso_server.may_become_master | default(false) and sso_may_become_master | bool
          and _sso_server.sealed_key_id | default('', true) == _sso_server.key_id | default(none) }}
+    # After a restore, only the new database names the master. A server must restart to reach it.
+    _sso_finds_master: "{{ _sso_restored_master is defined and not __sso_before.database.reachable | default(false) }}"
   vars:
     _sso_server: "{{ __sso_before.server | default({}) }}"
   when: inventory_hostname in _sso_outdated
@@ -28,7 +30,9 @@
       Bring the master back or promote a standby first (promote_master.yml -e sso_new_master=HOST), then run this again
   vars:
     _sso_server: "{{ __sso_before.server | default({}) }}"
-  when: inventory_hostname in _sso_outdated and not _sso_keeps_copy and _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
+  when:
+    - inventory_hostname in _sso_outdated and not (_sso_keeps_copy or _sso_finds_master)
+    - _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
   any_errors_fatal: true
 
 - name: Restart one server after the other

@@ -19,7 +19,9 @@
   vars:
     _sso_server: "{{ __sso_now.server | default({}) }}"
   run_once: true
-  when: not hostvars[_sso_restarting]._sso_keeps_copy and _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
+  when:
+    - not (hostvars[_sso_restarting]._sso_keeps_copy or hostvars[_sso_restarting]._sso_finds_master)
+    - _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
 
 - name: Make this version the current one
   ansible.builtin.command:

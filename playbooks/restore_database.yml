@@ -1,0 +1,77 @@
+---
+# ansible-playbook holdfast.sso.restore_database -i INVENTORY [-e sso_snapshot=NAME_OR_PLACE | -e sso_recover_dump=FILE] [-e sso_replace_database=true]
+# Brings back the SSO database of servers that have survived it, from the newest snapshot. The inventory may name a new host for the database,
+# and may lack a dead server. After an interruption, run it again with the same arguments. Try it first with --check.
+- name: Refuse a control node without the environment's files
+  ansible.builtin.import_playbook: control_node.yml
+
+- name: Refuse a restore that cannot work, and open the snapshot
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring', otherwise='all') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: &fast
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  tasks:
+    - name: Refuse a restore that cannot work, and open the snapshot
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: restore_preflight
+
+- name: Run an SSO database
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: Run an SSO database
+      ansible.builtin.include_role:
+        name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
+      when: _sso_restore.sets_up_database and _sso_restore.note is falsy and not ansible_check_mode
+
+- name: Fill the SSO database
+  hosts: "{{ groups | holdfast.sso.host_pattern('_sso_restoring_server') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Fill the SSO database
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: restore/fill
+
+- name: Give the environment a master, and repair the database
+  hosts: sso_servers
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: Give the environment a master, and repair the database
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: restore/master
+      when: not ansible_check_mode
+
+# site.yml refuses a cluster with a dead member. The cluster's database has kept its address, so the servers work without this step.
+- name: Give every server the address of the database, and set up new hosts
+  ansible.builtin.import_playbook: site.yml
+  when: not ansible_check_mode and not _sso_restore.silent_members
+
+- name: Test every server, and report
+  hosts: sso_servers
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: Test every server, and report
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: restore/finish
+      when: not ansible_check_mode

@@ -1,0 +1,95 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whether site.yml would begin a new environment where one exists. It reads only the parts that the hosts have reported."""
+
+from __future__ import annotations
+
+import dataclasses
+import glob
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups
+
+RESTORE = "run restore_database.yml (docs/runbooks/database-lost.md)"
+
+
+@dataclasses.dataclass(frozen=True)
+class Survey:
+    """What is known of all hosts. `parts` are those of plugins/filter/environment_errors.yml, and `silent` hosts did not answer."""
+
+    groups: Groups
+    parts: t.Mapping[str, t.Sequence[str]]
+    engine: str = "postgresql"
+    silent: t.Sequence[str] = ()
+    backup_dir: str = ""
+    is_new: bool = False
+    key_holders: t.Collection[str] = ()
+
+    def having(self, *wanted: str) -> list[str]:
+        return sorted(name for name, parts in self.parts.items() if set(wanted) & set(parts))
+
+    @property
+    def holders(self) -> list[str]:
+        """The servers that have a master secret or have seen one, even if their ssod does not run."""
+        return sorted({*self.having("keyring", "ledger"), *(name for name in self.key_holders if name in self.parts)})
+
+    @property
+    def is_database_new(self) -> bool:
+        if self.having("empty database"):
+            return True
+        if self.engine == "sqlite":
+            return not set(self.holders) & set(self.having("sqlite"))
+        hosts = [self.parts[name] for name in self.groups.get("sso_database", ()) if name in self.parts]
+        is_blank = bool(hosts) and all("postgresql" not in parts or "no postgresql database" in parts for parts in hosts)
+        return is_blank and not self.having("database")
+
+    @property
+    def has_only_backups(self) -> bool:
+        """Whether no host that answers shows an environment, and this control node has a backup of its master secret."""
+        has_environment = self.holders or self.having("database", "postgresql database")
+        return not has_environment and bool(self.backup_dir) and bool(glob.glob(f"{glob.escape(self.backup_dir)}/*.age"))
+
+
+def new_environment_errors(survey: Survey) -> t.Iterator[str]:
+    holders, in_sqlite = survey.holders, sorted(set(survey.holders) & set(survey.having("sqlite")))
+    if in_sqlite and survey.engine != "sqlite":
+        yield (
+            f"{_have(in_sqlite)} an environment already, and the SSO database of this inventory is a new one: the run would begin an empty"
+            " environment there. To keep the data, run backup_environment.yml with the inventory as it was, then recover.yml with the new one"
+            f" (docs/operations/topologies.md, From one server to several). If the SQLite file is lost, {RESTORE}. To delete the environment, see"
+            " docs/operations/removal.md"
+        )
+    elif strangers := survey.having("other database"):
+        yield (
+            f"{_have(strangers)} an environment already, and the SSO database of this inventory has another one. Correct the inventory, or"
+            f" {RESTORE}. To move the {'host' if len(strangers) == 1 else 'hosts'} to the other environment, see docs/operations/removal.md"
+        )
+    elif holders and survey.is_database_new:
+        yield (
+            f"{_have(holders)} an environment already, and the SSO database of this inventory is a new one, or has lost its data: the run would"
+            f" begin an empty environment there. To get the data back, {RESTORE}. To give up all values and begin again, see"
+            " docs/operations/removal.md"
+        )
+    elif (silent := [name for name in survey.silent if name in survey.groups.get("sso_servers", ())]) and survey.has_only_backups and not survey.is_new:
+        yield (
+            f"the run would begin a new environment, but {survey.backup_dir} has backups of one, and {', '.join(silent)} may have it and did not"
+            f" answer. Bring the host back, and {RESTORE}. If all hosts are lost, run recover.yml. To begin again, add -e sso_environment_is_new=true"
+        )
+
+
+def new_environment_warnings(survey: Survey) -> list[str]:
+    if not survey.has_only_backups:
+        return []
+    return [
+        f"no server has an environment, but {survey.backup_dir} has backups of one. On an empty database, this run begins a new environment"
+        " without its values. To get them back, stop this run, and run recover.yml on empty hosts (docs/operations/recovery.md)"
+    ]
+
+
+def _have(names: t.Sequence[str], limit: int = 10) -> str:
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return f"{', '.join(names[:limit])}{more} {'has' if len(names) == 1 else 'have'}"

@@ -1,0 +1,23 @@
+---
+- name: Copy the configuration of rclone to the host, into memory
+  holdfast.sso.secret_copy:
+    src: "{{ _sso_rclone_config }}"
+    dest: "{{ _sso_credentials_on_host }}/rclone.conf"
+    owner: root
+  vars:
+    ansible_remote_tmp: "{{ _sso_memory }}"
+  changed_when: false
+
+- name: Put rclone into the scratch place, if the host has none
+  # Nothing may change before the snapshot is accepted, so the package is not installed, and the host's package lists stay as they are.
+  ansible.builtin.shell: |
+    set -eu
+    ! command -v rclone || exit 0
+    command -v apt-get || { echo 'this host needs rclone for this place: install it, for example from EPEL' >&2; exit 1; }
+    install --directory --owner=_apt {{ _sso_scratch }}/rclone {{ _sso_scratch }}/rclone/lists
+    cd {{ _sso_scratch }}/rclone
+    set -- --quiet=2 --option=Dir::State::Lists="$PWD/lists" --option=Dir::Cache::pkgcache= --option=Dir::Cache::srcpkgcache=
+    apt-get "$@" update
+    apt-get "$@" download rclone
+    dpkg-deb --extract rclone_*.deb .
+  changed_when: false

@@ -1,0 +1,76 @@
+---
+# Runs on all servers, after each has the address of the database.
+- name: Find the master, which may have moved during the restarts
+  holdfast.sso.server_info:
+    caller: "{{ hostvars[_sso_restore.server].sso_operator | default(sso_operator) }}"
+  delegate_to: "{{ _sso_restore.server }}"
+  run_once: true
+  register: __sso_mastered
+  until: __sso_mastered.environment | default(none) | holdfast.sso.master_is_active
+  retries: 90
+  delay: 1
+
+- name: Record the master
+  ansible.builtin.set_fact:
+    _sso_restored_master: "{{ __sso_mastered.environment.master }}"
+  run_once: true
+
+# A server that did not know the new master could not give it its ledger before.
+- name: Repair the database with the ledgers of all servers
+  ansible.builtin.import_tasks: restore/repair.yml
+
+- name: Let every server that answers encrypt and decrypt a test value
+  holdfast.sso.server_info:
+    everywhere: true
+    selftest: true
+    caller: "{{ _sso_restored_operator }}"
+  delegate_to: "{{ _sso_restored_master }}"
+  run_once: true
+  register: __sso_tested
+
+- name: Fail if a server that answers cannot encrypt and decrypt
+  holdfast.sso.refuse:
+    heading: the SSO database is restored, but these servers do not work. See `ssoctl status` there, and run this again
+    reasons: "{{ (__sso_tested | holdfast.sso.server_states).unproved }}"
+  run_once: true
+
+- name: Keep the replaced data on the control node, and report
+  when: inventory_hostname == _sso_restore.server
+  block:
+    - name: Look for replaced data
+      ansible.builtin.find:
+        paths: "{{ _sso_state }}"
+        patterns: "*.sqlite*"
+        recurse: true
+        depth: 2
+      register: __sso_replaced
+
+    - name: Copy the replaced data to the control node
+      ansible.builtin.include_tasks: fetch_files.yml
+      vars:
+        _sso_carry: {host: "{{ inventory_hostname }}", from: "{{ _sso_replaced_on_host }}", to: "{{ _sso_replaced_dir }}", copies: true}
+      when: _sso_replaced_files | length > 0
+
+    - name: Remove the unpacked files from the control node
+      ansible.builtin.file:
+        path: "{{ _sso_restore_dir }}"
+        state: absent
+      delegate_to: localhost
+      vars:
+        ansible_connection: local
+        ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        ansible_become: false
+      changed_when: false
+
+    - name: Report
+      ansible.builtin.debug:
+        msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
+      vars:
+        _sso_table: "{{ lookup('ansible.builtin.template', 'restore.txt.j2') }}"
+
+    - name: Record that the restore is complete
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop: ["{{ _sso_replaced_on_host }}", "{{ _sso_restore_note }}"]
+      changed_when: false

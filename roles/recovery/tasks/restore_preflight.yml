@@ -1,0 +1,54 @@
+---
+# Runs on all hosts of the environment. It changes no host, and does the same in check mode.
+- name: Check which hosts answer, and refuse an inventory that cannot work
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: environment
+  vars:
+    _sso_restores_database: true
+
+- name: Plan the restore
+  ansible.builtin.set_fact:
+    _sso_restore: >-
+      {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info'))) | holdfast.sso._restore_plan(
+           groups=groups, now=now().timestamp(), topology=sso_topology, engine=sso_database_engine, snapshot=sso_snapshot,
+           dump=_sso_restore_dump, replace=sso_replace_database | bool) }}
+  run_once: true
+
+- name: Refuse a restore that cannot work, and list every reason
+  holdfast.sso.refuse:
+    heading: the restore was refused, and nothing was changed
+    reasons: "{{ _sso_restore.errors }}"
+  run_once: true
+
+- name: Open the snapshot or the dump, unless an interrupted run has restored it
+  when: _sso_restore.note is falsy
+  check_mode: false
+  any_errors_fatal: true
+  block:
+    - name: Read the ledgers of the servers
+      ansible.builtin.slurp:
+        src: "{{ _sso_state }}/ledger.json"
+      delegate_to: "{{ item }}"
+      loop: "{{ _sso_restore.ledger_hosts }}"
+      run_once: true
+      register: __sso_ledgers
+
+    - name: Open the snapshot or the dump in a scratch place
+      ansible.builtin.include_tasks: "restore/{{ 'dump' if _sso_restore_dump else 'snapshot' }}.yml"
+      vars:
+        _sso_kept_in: "{{ '' if ansible_check_mode else _sso_restore_dir }}"
+
+- name: Show what is restored
+  ansible.builtin.debug:
+    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
+  vars:
+    _sso_table: "{{ lookup('ansible.builtin.template', 'restore.txt.j2') }}"
+  changed_when: ansible_check_mode
+  run_once: true
+
+- name: Name the server that fills the database
+  ansible.builtin.group_by:
+    key: _sso_restoring_server
+  changed_when: false
+  when: inventory_hostname == _sso_restore.server and not ansible_check_mode
