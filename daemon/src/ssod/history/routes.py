@@ -238,7 +238,8 @@ def _entry(request: Request, kind: EntryKind) -> Entry:
 
 def _parse(text: str | None, name: str, kind: Any, refusal: type[SsodError] = MalformedRequest) -> Any:
     try:
-        return None if text is None else msgspec.convert(text, kind, strict=False)
+        # Without `strict`, a number would be a time too: 20261123 would mean seconds since 1970.
+        return None if text is None else msgspec.convert(text, kind, strict=kind is _SINCE.kind)
     except (msgspec.ValidationError, UnicodeError) as error:
         raise refusal(f"{name} is not valid: {error}") from None
 
