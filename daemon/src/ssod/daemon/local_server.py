@@ -17,6 +17,7 @@ from ssod.core.ha.state import ServerHaState
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.wiring import Services
+from ssod.node.clock_monitor import ClockMonitor
 from ssod.node.context import ServiceContext
 from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
@@ -56,6 +57,7 @@ class LocalServer:
         ports = HaDependencies(database, resources.sync_executor, self.peers, audit, certificate.record_in_database, log.warning)
         ledger = Path(config.server.state_directory) / LEDGER_FILE
         ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
+        self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
         self.context = ServiceContext(
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),

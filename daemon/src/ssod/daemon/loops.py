@@ -42,6 +42,8 @@ RIGHTS_CHECK_INTERVAL = 15.0
 SNAPSHOT_STATUS_INTERVAL = 15.0
 # Seconds between two checks whether a renewed certificate was refused.
 RENEWAL_CHECK_INTERVAL = 10.0
+# Seconds between two checks whether a clock has jumped.
+CLOCK_CHECK_INTERVAL = 2.0
 
 
 def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
@@ -57,6 +59,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
 
     if (cache := ha.keyring_store.cache) is not None:
         yield repeat_every(min(SEALED_CACHE_WRITE_INTERVAL, cache.max_age / 10), cache.record_age)
+    yield repeat_every(CLOCK_CHECK_INTERVAL, server.clock_monitor.check)
     yield _watch_mandate(ha)
     yield repeat_every(AUDIT_CHECKPOINT_INTERVAL, checkpoint_audit_log)
     yield repeat_every(SEALED_COPY_CHECK_INTERVAL, ha.keyring_store.refresh_sealed_copy)

@@ -83,6 +83,7 @@ class Daemon:
         self._dispatcher.subscribe_to_commits()
         ha.ledger_store.load()
         await ha.keyring_store.load()  # first, because the keyring says which database this server may use
+        self._server.clock_monitor.load()
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
@@ -94,6 +95,7 @@ class Daemon:
                     await self._context.authorizer.reload()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
+        self._server.clock_monitor.observe()
         self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
 

@@ -112,6 +112,7 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         RivalMasterInstance(row.rival, row.rival_from)
         if row.rival_at is not None and row.clock - row.rival_at < RIVAL_GONE_AFTER_SECONDS
         else None,
+        row.clock,
     )
 
 

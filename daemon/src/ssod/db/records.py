@@ -59,6 +59,8 @@ class Environment(NamedTuple):
     None if the database does not know it.
 
     `holder` is the running ssod that may act as the master. `rival` is another running ssod with the same server name, or None.
+
+    `clock` is the time of this read, by the database's clock (seconds since 1970).
     """
 
     id: str
@@ -75,6 +77,7 @@ class Environment(NamedTuple):
     epoch_since: datetime | None = None
     holder: MasterLeaseHolder = MasterLeaseHolder(None, None, 0.0)
     rival: RivalMasterInstance | None = None
+    clock: float | None = None
 
     @property
     def canaries(self) -> dict[bytes, bytes]:

@@ -24,6 +24,7 @@ from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step_state_machine
 from ssod.db.signing.state import RightsState
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster, Unavailable
+from ssod.node.clock_guard import ClockGuard
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
 from ssod.node.status import CertificateStatus, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
@@ -55,6 +56,7 @@ class Node:
         self.state = state
         self.settings = settings
         self.clock = clock
+        self.clock_guard = ClockGuard(clock)
         self.keyring_holder = KeyringHolder(clock, self._on_keyring_change)
         self.rights = RightsState(self)
         self.view = DatabaseView(self.rights, self.wake_waiters)  # a removed server may be waiting for a keyring
