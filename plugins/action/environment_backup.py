@@ -22,6 +22,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup i
     Pair,
     choose_dump_host,
     dump_errors,
+    next_dump_name,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import ABOUT_SUFFIX
@@ -58,7 +59,7 @@ class ActionModule(ControlNodeAction):
         if errors := dump_errors(engine, hosts) + lasting_errors([LastingFile("the dump", str(parent))]):
             return refusal(errors)
         now = datetime.datetime.now(datetime.UTC)
-        directory = parent / f"{now:%Y%m%dT%H%M%SZ}{INCOMPLETE_SUFFIX}"
+        directory = parent / (next_dump_name(now, (each.name for each in parent.glob("*Z"))) + INCOMPLETE_SUFFIX)
         if not self._task.check_mode:
             for each in (*reversed(directory.parents), directory):
                 each.mkdir(0o700, exist_ok=True)

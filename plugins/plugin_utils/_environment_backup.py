@@ -8,12 +8,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import datetime
 import os
 import typing as t
 
 Fields = t.Mapping[str, t.Any]
 SECRET_FILE = "secret.age"  # noqa: S105  the name of a file
+_NAME_FORMAT = "%Y%m%dT%H%M%SZ"
+
+
+def next_dump_name(now: datetime.datetime, earlier: t.Iterable[str]) -> str:
+    """The name of a dump's directory: the time. It sorts after the `earlier` names, even if the clock is or was wrong."""
+    for name in earlier:
+        with contextlib.suppress(ValueError, OverflowError):
+            now = max(
+                now, datetime.datetime.strptime(name, _NAME_FORMAT).replace(tzinfo=datetime.UTC) + datetime.timedelta(seconds=1)
+            )
+    return now.strftime(_NAME_FORMAT)
 
 
 def choose_dump_host(engine: str, hosts: t.Mapping[str, Fields]) -> str | None:
@@ -53,7 +66,9 @@ class Pair:
     def errors(self, copy_sha256: str) -> list[str]:
         """Every reason not to keep the pair. A damaged copy also fails the test, so that is no further reason."""
         if copy_sha256 != self.dump["sha256"]:
-            return [f"{self.dump_path} differs from the dump on {self.dump['host']}: run this again. If it happens again, check the disks"]
+            return [
+                f"{self.dump_path} differs from the dump on {self.dump['host']}: run this again. If it happens again, check the disks"
+            ]
         if "proof" not in self.proof:
             return [
                 f"the backup {os.path.basename(self.secret['path'])} does not open the dump that was made before it, so nothing was kept of"
@@ -78,5 +93,10 @@ class Pair:
                 "bytes": dump_bytes,
                 "schema_revision": proof["schema_revision"],
             },
-            "secret": {"file": SECRET_FILE, "sha256": self.secret["sha256"], "key_ids": proof["backup_key_ids"], "protection": self.secret["protection"]},
+            "secret": {
+                "file": SECRET_FILE,
+                "sha256": self.secret["sha256"],
+                "key_ids": proof["backup_key_ids"],
+                "protection": self.secret["protection"],
+            },
         }

@@ -131,3 +131,9 @@ def test_one_read_returns_the_state_that_events_depend_on(events: AlertRepositor
     assert 0 <= seen.now - seen.confirmed_at < 30
     assert (seen.key_id, seen.created_at, seen.backed_up) == (key.hex(), NOW, True)
     assert seen.servers == (LastServerReport("m1", True, "1" * 32, None, NOW, 1),)
+
+
+def test_an_end_that_a_wrong_clock_has_put_into_the_future_silences_nothing(events: AlertRepository, database: Database) -> None:
+    events.record_end(start_alert(events))
+    age(database, -40 * 86_400)
+    assert events.record_start(*LOST_ALERT) is not None

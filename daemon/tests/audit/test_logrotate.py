@@ -111,6 +111,31 @@ def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> No
     assert verify_log(log, 6) == ["audit.log-20261218", "audit.log"]
 
 
+def logrotate_command(tmp_path: Path, of_the_host: str = "") -> list[str]:
+    log = tmp_path / "audit.log"
+    user, group = getpass.getuser(), grp.getgrgid(os.getgid()).gr_name  # unlike ssod's account, this one may have any group
+    text = jinja2.Template(TEMPLATE.read_text(), undefined=jinja2.StrictUndefined).render(
+        ansible_managed="managed", _sso_user=user, sso_audit_keep_days=365
+    )
+    own = text.replace("/var/log/ssod/audit.log", str(log)).replace("systemctl reload ssod.service", "true")
+    own = own.replace(f" {user} {user}\n", f" {user} {group}\n")
+    own = own.replace("/var/lib/ssod", str(tmp_path))
+    assert str(log) in own
+    configuration = tmp_path / "logrotate.conf"
+    configuration.write_text(f"{of_the_host}\n{own}")
+    configuration.chmod(0o644)
+    return [str(find_program("logrotate")), "-f", "-s", str(tmp_path / "state"), str(configuration)]
+
+
+@pytest.mark.needs("logrotate")
+@pytest.mark.parametrize("is_behind", ["true", "false"])
+def test_log_is_not_rotated_while_the_clock_is_behind(tmp_path: Path, is_behind: str) -> None:
+    restart(tmp_path / "audit.log").close()
+    (tmp_path / "clock.json").write_text(f'{{"is_behind":{is_behind}}}')
+    subprocess.run(logrotate_command(tmp_path), capture_output=True, check=False)
+    assert len(list(tmp_path.glob("audit.log-*"))) == (is_behind == "false")
+
+
 @pytest.mark.needs("logrotate")
 @pytest.mark.parametrize(
     "of_the_host",
@@ -129,21 +154,11 @@ def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> No
 )
 def test_log_stays_complete_with_any_logrotate_settings_of_the_host(tmp_path: Path, of_the_host: str) -> None:
     """Tested with the real logrotate: three days of a log, the first of them compressed."""
-    program = find_program("logrotate")
     log = tmp_path / "audit.log"
-    user, group = getpass.getuser(), grp.getgrgid(os.getgid()).gr_name  # unlike ssod's account, this one may have any group
-    text = jinja2.Template(TEMPLATE.read_text(), undefined=jinja2.StrictUndefined).render(
-        ansible_managed="managed", _sso_user=user, sso_audit_keep_days=365
-    )
-    own = text.replace("/var/log/ssod/audit.log", str(log)).replace("systemctl reload ssod.service", "true")
-    own = own.replace(f" {user} {user}\n", f" {user} {group}\n")
-    assert str(log) in own
-    configuration = tmp_path / "logrotate.conf"
-    configuration.write_text(f"{of_the_host}\n{own}")
-    configuration.chmod(0o644)
+    command = logrotate_command(tmp_path, of_the_host)
     for day in (17, 18):
         audit = restart(log)
-        done = subprocess.run([program, "-f", "-s", tmp_path / "state", configuration], capture_output=True, text=True, check=False)
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
         assert (done.returncode, done.stderr) == (0, "")
         audit.reopen()
         audit.close()

@@ -12,6 +12,7 @@ from ssod.core.clock_watch import (
     carry_over,
     describe_jump,
     distrust_unless_new,
+    next_history_time,
     observe,
     time_after,
 )
@@ -113,7 +114,7 @@ def test_the_earliest_time_ignores_a_jump_until_it_has_lasted_a_day() -> None:
 
 @pytest.mark.parametrize(
     ("errors", "expected"),
-    [([], True), ([DAY], False), ([DAY, 0], True), ([-DAY], False), ([DAY, -DAY], False), ([-DAY, 0, -DAY], False)],
+    [([], False), ([DAY], False), ([DAY, 0], True), ([-DAY], False), ([DAY, -DAY], False), ([-DAY, 0, -DAY], False)],
 )
 def test_stored_times_in_the_future_are_wrong_only_if_the_clock_cannot_be_behind(errors: list[float], expected: bool) -> None:
     server = Watcher()
@@ -146,3 +147,19 @@ def test_a_new_time_sorts_after_earlier_ones() -> None:
     now = datetime.fromtimestamp(START, UTC)
     assert time_after(now, None, now - timedelta(days=1)) == now
     assert time_after(now, now + timedelta(days=1)) > now + timedelta(days=1)
+
+
+@pytest.mark.parametrize(
+    ("clock", "earliest", "newest", "is_paused", "expected"),
+    [
+        (100, 40, 90, False, 100),
+        (100, 40, 130, False, 131),
+        (100, 5000, 90, True, 5000),
+        (100, 5000, 5059, False, 5060),
+        (100, 40, 5000, True, 5001),
+        (100, 40, 5000, False, 100),
+    ],
+)
+def test_time_of_the_next_change(clock: int, earliest: int, newest: int, is_paused: bool, expected: int) -> None:
+    """The numbers are seconds, rounded up."""
+    assert -(-next_history_time(clock * 10**6, earliest * 10**6, newest * 10**6, is_paused=is_paused) // 10**6) == expected

@@ -17,7 +17,7 @@ from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.db import schema as t
 from ssod.db.records import BackupRecord
 from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleMasterSecret
-from ssod.rotation.service import SecretKeptFromPrune
+from ssod.rotation.service import UNKNOWN_AGE, SecretKeptFromPrune
 from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -542,5 +542,49 @@ def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run)
             connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
         await m1.ha.node_sync.sync()
         assert m1.node.key_id == next_key.hex()
+
+    run(scenario)
+
+
+def test_a_clock_that_jumps_ahead_lets_no_secret_be_pruned_by_age(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.node.clock_guard.observe_host()
+        await rotate(m1)
+        await m1.rotation.re_encrypt(ADMIN, None, 100)
+        world.clock.start_time += timedelta(days=500)
+        refused = await m1.rotation.prune(ADMIN, 400, 0, dry_run=False)
+        assert (refused.pruned, [each.reason for each in refused.kept]) == ([], [UNKNOWN_AGE])
+        assert (await m1.rotation.prune(ADMIN, 0, 0, dry_run=True)).pruned == [refused.kept[0].key_id]
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("days", [-500, 500])
+def test_secrets_keep_their_order_and_their_age_when_the_clock_is_wrong(run: Run, days: int) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.node.clock_guard.observe_host()
+        world.clock.start_time += timedelta(days=days)
+        second = await rotate(m1)
+        world.clock.start_time = START_TIME
+        third = await rotate(m1)
+        first, *later = m1.environment.read().keys
+        assert [key.key_id for key in later] == [second, third]
+        assert first.retired_at is not None
+        assert later[0].retired_at is not None
+        assert START_TIME < first.retired_at < later[0].retired_at
+
+    run(scenario)
+
+
+def test_a_secret_that_is_retired_while_the_clock_is_behind_gets_the_true_time(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        world.clock.start_time += timedelta(days=500)
+        m1.node.clock_guard.observe_host()
+        world.clock.start_time = START_TIME
+        await rotate(m1)
+        assert (m1.environment.read().keys[0].retired_at or START_TIME) > START_TIME + timedelta(days=500)
 
     run(scenario)

@@ -27,6 +27,7 @@ PACKAGES = {
     "cc": "gcc",
     "chromium": "chromium",
     "curl": "curl",
+    "faketime": "faketime",
     "logrotate": "logrotate",
     "mkfs.ext4": "e2fsprogs",
     "openssl": "openssl",

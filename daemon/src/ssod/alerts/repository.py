@@ -4,7 +4,7 @@ records it first may send it.
 Times are by the database's clock.
 """
 
-from sqlalchemy import delete, insert, select, update
+from sqlalchemy import delete, func, insert, select, update
 
 from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, SentAlert
@@ -12,6 +12,7 @@ from ssod.db import schema as t
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment, read_servers
+from ssod.db.expiry import read_expiry_time
 from ssod.errors import VersionConflict
 from ssod.failover.repository import read_standby_reports
 
@@ -58,10 +59,11 @@ class AlertRepository(Repository):
         try:
             with self._database.transaction() as connection:
                 now = read_database_clock(connection)
-                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - ENDED_ALERT_RETENTION_SECONDS))
+                expired = read_expiry_time(connection).timestamp() - ENDED_ALERT_RETENTION_SECONDS
+                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < expired))
                 reopen = (
                     update(t.told_event)
-                    .where(*same, t.told_event.c.ended_at <= now - ALERT_HOLD_OFF_SECONDS)
+                    .where(*same, func.abs(t.told_event.c.ended_at - now) >= ALERT_HOLD_OFF_SECONDS)
                     .values(value=value, began_at=now, ended_at=None)
                 )
                 sent = SentAlert(event, subject, value, now, None)

@@ -20,10 +20,9 @@ from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
 from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, application_to_row, read_applications
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change, announce_changes
-from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Database, Repository
 from ssod.db.environment import lock_environment
-from ssod.db.history import EntryChange, HistoryWriter, write_action
+from ssod.db.history import EntryChange, HistoryWriter, read_next_history_time, write_action
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.db.signing.rows import delete_signed_rows
@@ -185,7 +184,7 @@ def insert_application(
     if change is None:
         has_history = connection.scalar(select(t.history.c.version).filter_by(application=name).limit(1)) is not None
         is_reused = has_history or signer.was_deleted(APPLICATIONS.row_id({"name": name}))
-        application = application._replace(created_at=read_database_microseconds(connection) if is_reused else 0)
+        application = application._replace(created_at=read_next_history_time(connection) if is_reused else 0)
     (version,) = HistoryWriter(connection, application, author).record("application", [change or EntryChange(name, "create")])
     connection.execute(insert(t.application).values(signer.sign(APPLICATIONS, application_to_row(application, version))))
     announce_changes(connection, Change("application", name))
@@ -283,7 +282,7 @@ class ApplicationRepository(Repository):
             if has_data_to_delete:
                 delete_data_at_once(history, deleting, self._batch_size)
             if before.rejected in {"unsigned", "altered"} and not restored:  # the row may claim to be an earlier application
-                desired = desired._replace(created_at=read_database_microseconds(connection))
+                desired = desired._replace(created_at=read_next_history_time(connection))
             _update_application(connection, desired, row)
             return desired
 

@@ -48,9 +48,9 @@ class ClockWatch(msgspec.Struct, frozen=True):
         return monotonic + self.clocks[name].trusted - JUMP_TOLERANCE if name in self.clocks else 0.0
 
     def is_future_wrong(self, monotonic: float) -> bool:
-        """Whether a stored time that is ahead of the database's clock is wrong. Otherwise, the clock may be behind."""
+        """Whether a stored time that is ahead of the database's clock is certainly wrong. Otherwise, the clock may be behind."""
         database = self.clocks.get("database")
-        return database is not None and (not self.is_paused(monotonic) or (self.is_proven and database.has_come_back))
+        return database is not None and database.has_come_back and self.is_proven and self.is_paused(monotonic)
 
 
 class ClockReading(NamedTuple):
@@ -113,5 +113,15 @@ def describe_jump(jump: ClockJump) -> str:
 
 
 def time_after(now: datetime, *earlier: datetime | None) -> datetime:
-    """The time to store for something that must sort after the `earlier` ones, even if a clock has gone back."""
-    return max([now, *(each + timedelta(microseconds=1) for each in earlier if each is not None)])
+    """The time to store for something that must sort after the `earlier` ones, even if a clock has gone back. Some formats keep
+    only whole seconds.
+    """
+    return max([now, *(each + timedelta(seconds=1) for each in earlier if each is not None and each >= now)])
+
+
+def next_history_time(clock: int, earliest: int, newest: int, *, is_paused: bool) -> int:
+    """The time of the next change, in microseconds. It is the `clock`, unless that is before the `earliest` possible time or the
+    `newest` change. A change far in the future counts only during a pause, or it would hold all later ones there.
+    """
+    now = max(clock, earliest)
+    return max(now, newest + 1) if is_paused or newest < now + 2 * JUMP_TOLERANCE * 1_000_000 else now

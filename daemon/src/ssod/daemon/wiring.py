@@ -28,6 +28,7 @@ from ssod.failover.rollback_repair import RollbackRepairService
 from ssod.failover.rollback_repository import RollbackRepairRepository
 from ssod.history.application_rollback import ApplicationRollback
 from ssod.history.expiry import ExpiryRepository, HistoryExpiry
+from ssod.history.future_times import FutureTimes, FutureTimesRepository
 from ssod.history.repository import HistoryRepository
 from ssod.history.restore_repository import RestoreRepository
 from ssod.history.restorer import Restorer
@@ -93,6 +94,7 @@ class Services:
         self.history = HistoryService(context, HistoryRepository(database), restorer)
         self.application_rollback = ApplicationRollback(context, restores, restorer, self.applications, grants)
         self.history_expiry = HistoryExpiry(context, ExpiryRepository(database))
+        self.future_times = FutureTimes(context, FutureTimesRepository(database))
         self.exporter = StoreExporter(context, ExportRepository(database), environment)
         self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 

@@ -38,13 +38,6 @@ def from_microseconds(microseconds: int) -> datetime:
     return _EPOCH + microseconds * _MICROSECOND
 
 
-def cap_at_database_time(connection: Connection, now: datetime) -> datetime:
-    """Return `now`, or the database's time if that is earlier. A server whose clock is ahead must not delete rows that other
-    servers still need.
-    """
-    return min(now, datetime.fromtimestamp(read_database_clock(connection), UTC))
-
-
 def as_utc(moment: datetime) -> datetime:
     """Convert a time from the database to UTC. SQLite stores no time zone."""
     return moment.astimezone(UTC) if moment.tzinfo else moment.replace(tzinfo=UTC)

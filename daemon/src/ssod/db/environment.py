@@ -72,6 +72,10 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
     """The environment with its keys. With `lock` or `share`, nobody can change it before this transaction ends. Several
     transactions can hold the `share` lock at the same time.
     """
+    return _read_environment_and_clock(connection, lock=lock, share=share)[0]
+
+
+def _read_environment_and_clock(connection: Connection, *, lock: bool = False, share: bool = False) -> tuple[Environment, float]:
     # Read the next secret of a rotation in the same statement, to save a request. Usually there is none, so use an outer join.
     join_condition = t.next_key.c.one == t.environment.c.one
     clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
@@ -92,7 +96,7 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
     ).one_or_none()
     confirmed = None if row.confirmed_at is None else max(0.0, row.clock - row.confirmed_at)
     is_this_epoch = row.confirmed_epoch == row.epoch
-    return Environment(
+    environment = Environment(
         row.id,
         row.master,
         row.epoch,
@@ -112,8 +116,8 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         RivalMasterInstance(row.rival, row.rival_from)
         if row.rival_at is not None and row.clock - row.rival_at < RIVAL_GONE_AFTER_SECONDS
         else None,
-        row.clock,
     )
+    return environment, row.clock
 
 
 @cache
@@ -241,21 +245,21 @@ class EnvironmentRepository(Repository):
         # Read the environment before the servers. If the list changes in between, the next read sees a new roster. In the other
         # order, the list could stay outdated.
         with self._database.read_only_connection() as connection:
-            environment = read_environment(connection)
+            environment, clock = _read_environment_and_clock(connection)
             if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
                 environment = read_environment(connection)  # a rotation was committed between two statements
             self._database.require_own_environment(environment.id)
             stored = read_ledger(connection, environment)
         if environment.roster == roster:
-            return EnvironmentSnapshot(environment, stored, None)
+            return EnvironmentSnapshot(environment, stored, None, clock=clock)
         try:
             with self._database.read_only_connection() as connection:
                 clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
                 servers = tuple(server_from_row(connection, row) for row in rows)
-                return EnvironmentSnapshot(environment, stored, servers, rows[0].clock if rows else None)
+                return EnvironmentSnapshot(environment, stored, servers, rows[0].clock if rows else None, clock)
         except TableLocked:
-            return EnvironmentSnapshot(environment, stored, None)
+            return EnvironmentSnapshot(environment, stored, None, clock=clock)
 
     def add_ledger_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
         with self._database.transaction() as connection:

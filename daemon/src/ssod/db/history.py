@@ -8,14 +8,15 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
-from sqlalchemy import Connection, bindparam, delete, text
+from sqlalchemy import Connection, bindparam, delete, func, select, text
 
+from ssod.core.clock_watch import next_history_time
 from ssod.core.crypto.old_version import VersionContent, old_version_place, seal_old_version
 from ssod.core.history import Action, Author, EntryKind, limits_for, number_of_current_version, oldest_kept_version
 from ssod.db import schema as t
 from ssod.db.bulk import insert_rows
 from ssod.db.changes import Change, announce_changes
-from ssod.db.clock import read_database_microseconds
+from ssod.db.clock import SQL_NOW_SECONDS, read_database_microseconds
 from ssod.db.entries import StoredEntry, content_of_entry, delete_entry_rows
 from ssod.db.records import Application
 from ssod.db.signing.signer import signer_of
@@ -31,6 +32,7 @@ _NEWEST_VERSIONS_SQL = {
     dialect: text(f"SELECT n.value, ({_NEWEST.format('history')}), ({_NEWEST.format('old_version')}) FROM {names} AS n")  # noqa: S608  constants
     for dialect, names in (("postgresql", "json_array_elements_text(CAST(:names AS json))"), ("sqlite", "json_each(:names)"))
 }
+_NEWEST_TIME = select(func.coalesce(func.max(t.history.c.at), 0))
 _OLD = t.old_version.c
 _DELETE_OLD_VERSIONS = delete(t.old_version).where(
     _OLD.application == bindparam("of_application"),
@@ -70,6 +72,17 @@ def read_newest_versions(
     return {name: NewestVersions(recorded or 0, kept or 0) for name, recorded, kept in rows}
 
 
+def read_next_history_time(connection: Connection) -> int:
+    """The time for a change that is made now. It is after all earlier changes, even if the database's clock has gone back."""
+    if connection.dialect.name == "sqlite":
+        newest, clock = connection.execute(_NEWEST_TIME).scalar_one(), read_database_microseconds(connection)
+    else:
+        newest, seconds = connection.execute(select(_NEWEST_TIME.scalar_subquery(), SQL_NOW_SECONDS["postgresql"])).one()
+        clock = int(seconds * 1_000_000)
+    host = signer_of(connection).state.host
+    return next_history_time(clock, int(host.earliest_database_time * 1_000_000), newest, is_paused=host.is_expiry_paused)
+
+
 def delete_old_versions(connection: Connection, ranges: Sequence[tuple[str, EntryKind, str, int, int]]) -> None:
     """Each range is an application, a kind, a name, and the first and the last version."""
     if ranges:
@@ -85,7 +98,7 @@ class HistoryWriter:
         self.application = application
         self._author = author
         # Each record gets its own time, so that the times give the order of all changes.
-        self._times = itertools.count(read_database_microseconds(connection))
+        self._times = itertools.count(read_next_history_time(connection))
 
     def record(self, kind: EntryKind, changes: Sequence[EntryChange], *, trim: bool = True) -> list[int]:
         """Record the changes, and keep the versions that they replace. Returns the number of each new or deleted version. Without

@@ -59,8 +59,6 @@ class Environment(NamedTuple):
     None if the database does not know it.
 
     `holder` is the running ssod that may act as the master. `rival` is another running ssod with the same server name, or None.
-
-    `clock` is the time of this read, by the database's clock (seconds since 1970).
     """
 
     id: str
@@ -77,7 +75,6 @@ class Environment(NamedTuple):
     epoch_since: datetime | None = None
     holder: MasterLeaseHolder = MasterLeaseHolder(None, None, 0.0)
     rival: RivalMasterInstance | None = None
-    clock: float | None = None
 
     @property
     def canaries(self) -> dict[bytes, bytes]:
@@ -145,13 +142,15 @@ class StoredLedger(NamedTuple):
 class EnvironmentSnapshot(NamedTuple):
     """The result of a read of the database. `servers` is None if the list has not changed, or if it could not be read.
 
-    `read_at` is when the servers were read, by the database's clock (seconds since 1970).
+    `read_at` is when the servers were read, and `clock` when the environment was. Both are by the database's clock (seconds since
+    1970).
     """
 
     environment: Environment
     stored: StoredLedger
     servers: tuple[ServerRecord, ...] | None
     read_at: float | None = None
+    clock: float | None = None
 
 
 # If `Application.deleting` contains this, all data of the application is being deleted.

@@ -6,7 +6,7 @@ from sqlalchemy import ColumnElement, Connection, delete, exists, select, update
 
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
-from ssod.db.clock import cap_at_database_time
+from ssod.db.expiry import read_expiry_time
 from ssod.db.signing.rows import sign_rows_as_they_are
 from ssod.db.signing.tables import REVOCATIONS
 
@@ -35,5 +35,5 @@ def delete_expired_certificates(connection: Connection, now: datetime) -> None:
     """Keep revoked certificates, and the last one of each key: its key may have a later certificate that no server has recorded."""
     later = t.certificate.alias("later")
     has_later = exists().where(later.c.key == _CERTIFICATE_COLUMNS.key, later.c.expires_at > _CERTIFICATE_COLUMNS.expires_at)
-    has_expired = _CERTIFICATE_COLUMNS.expires_at < cap_at_database_time(connection, now)
+    has_expired = _CERTIFICATE_COLUMNS.expires_at < read_expiry_time(connection, now)
     connection.execute(delete(t.certificate).where(has_expired, _CERTIFICATE_COLUMNS.revoked_at.is_(None), has_later))

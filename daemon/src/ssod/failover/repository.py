@@ -26,6 +26,7 @@ from ssod.db import schema as t
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
 from ssod.db.environment import make_master, read_environment, read_servers
+from ssod.db.expiry import read_expiry_time
 from ssod.db.records import Environment
 
 
@@ -162,7 +163,8 @@ class TakeoverRepository(Repository):
                 each for each in active_takeover_pauses(_read_takeover_pauses(connection), now) if reason in {None, each.reason}
             )
             is_selected = t.takeover_pause.c.reason == reason if reason is not None else t.takeover_pause.c.reason.is_not(None)
-            connection.execute(delete(t.takeover_pause).where(or_(is_selected, t.takeover_pause.c.until <= now)))
+            has_expired = t.takeover_pause.c.until <= read_expiry_time(connection).timestamp()
+            connection.execute(delete(t.takeover_pause).where(or_(is_selected, has_expired)))
             return ended
 
 

@@ -124,7 +124,7 @@ class RollbackRepairService(ServiceBase):
     async def _write_back_losses(self, permit: Permit) -> None:
         node = self._node
         environment = await self._read_environment()
-        keyring, now = node.keyring_for_decryption(), node.clock.now().utc
+        keyring, now = node.keyring_for_decryption(), node.clock_guard.time_to_record()
         plan = plan_rollback_repair(node.ledger, keyring, environment, self._random)
         permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)

@@ -10,9 +10,10 @@ from ssod.core.ha.state import Mastership
 from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits, change_records_expire_before, limits_for, oldest_kept_version
 from ssod.db import schema as t
 from ssod.db.applications import read_applications_for_policy
-from ssod.db.clock import cap_at_database_time, to_microseconds
+from ssod.db.clock import to_microseconds
 from ssod.db.database import Repository
 from ssod.db.environment import lock_environment
+from ssod.db.expiry import read_expiry_time
 from ssod.db.history import delete_old_versions, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
 from ssod.errors import DatabaseUnavailable
@@ -105,9 +106,9 @@ class ExpiryRepository(Repository):
                 connection.execute(_DELETE_RECORDS, records)
         return None if last is None else Entry(*last)
 
-    def cap_at_database_time(self, now: datetime) -> datetime:
+    def read_expiry_time(self, now: datetime) -> datetime:
         with self._database.read_only_connection() as connection:
-            return cap_at_database_time(connection, now)
+            return read_expiry_time(connection, now)
 
 
 class HistoryExpiry(ServiceBase):
@@ -126,7 +127,7 @@ class HistoryExpiry(ServiceBase):
             return
         started = self._node.clock.monotonic()
         try:
-            now = await self._executor(self._repository.cap_at_database_time, self._node.utc_now())
+            now = await self._executor(self._repository.read_expiry_time, self._node.utc_now())
             self._after = await self._executor(self._repository.expire_batch, self._after, now)
         except DatabaseUnavailable:
             return  # DatabasePoller reports this

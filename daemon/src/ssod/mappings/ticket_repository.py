@@ -5,8 +5,8 @@ from datetime import datetime, timedelta
 from sqlalchemy import delete, insert, select
 
 from ssod.db import schema as t
-from ssod.db.clock import cap_at_database_time
 from ssod.db.database import Repository
+from ssod.db.expiry import read_expiry_time
 
 # Keep a row for this long after its ticket has expired. Otherwise, a server whose clock is behind could accept the ticket again.
 REDEEMED_TICKET_RETENTION = timedelta(hours=1)
@@ -18,7 +18,7 @@ class TicketRepository(Repository):
         one gets VersionConflict.
         """
         with self._database.transaction() as connection:
-            cutoff = cap_at_database_time(connection, now) - REDEEMED_TICKET_RETENTION
+            cutoff = read_expiry_time(connection, now) - REDEEMED_TICKET_RETENTION
             connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < cutoff))
             if connection.execute(select(t.redeemed_ticket.c.id).where(t.redeemed_ticket.c.id == identifier)).first():
                 return False

@@ -43,6 +43,13 @@ class ClockGuard:
         """If the database's clock shows less than this (seconds since 1970), it has jumped back."""
         return self.watch.earliest_time("database", self._clock.monotonic())
 
+    def is_future_wrong(self, database_time: float | None = None) -> bool:
+        """See `ClockWatch.is_future_wrong`. `database_time` was read just now, and may show another jump."""
+        watch, now = self.watch, self._clock.monotonic()
+        if database_time is not None:
+            watch, _ = observe(watch, ClockReading("database", database_time, now, now))
+        return watch.is_future_wrong(now)
+
 
 def _host_reading(now: Instant) -> ClockReading:
     return ClockReading("host", now.utc.timestamp(), now.monotonic, now.monotonic)

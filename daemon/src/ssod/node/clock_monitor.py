@@ -7,7 +7,7 @@ from typing import Literal
 import msgspec
 
 from ssod.common.executor import BlockingExecutor
-from ssod.core.clock_watch import ClockReading, ClockWatch, carry_over, describe_jump
+from ssod.core.clock_watch import ClockWatch, carry_over, describe_jump
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.node.state import Node
 from ssod.seal.files import write_atomically
@@ -48,8 +48,7 @@ class ClockMonitor:
         """Compare this host's clock, and the database's clock at its last read, with what they should show."""
         guard, view = self._node.clock_guard, self._node.view
         before, jumps = guard.watch, [guard.observe_host()]
-        if (environment := view.environment) is not None and environment.clock is not None:
-            reading = ClockReading("database", environment.clock, view.read_started_at, view.synced_at)
+        if (environment := view.environment) is not None and (reading := view.clock_reading) is not None:
             since = min((key.created_at.timestamp() for key in environment.keys), default=None)
             jumps.append(guard.observe_database(reading, since))
         for jump in filter(None, jumps):

@@ -176,6 +176,14 @@ class Node:
         )
 
     @property
+    def is_expiry_paused(self) -> bool:
+        return self.clock_guard.is_expiry_paused
+
+    @property
+    def earliest_database_time(self) -> float:
+        return self.clock_guard.earliest_database_time()
+
+    @property
     def has_mandate(self) -> bool:
         return self.settings.mandate.is_granted()
 

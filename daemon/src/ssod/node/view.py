@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 
+from ssod.core.clock_watch import ClockReading
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import Rollback
@@ -25,6 +26,7 @@ class DatabaseView:
         self.environment: Environment | None = None  # None while the database cannot be reached
         self.last_known: Environment | None = None
         self.read_started_at = self.synced_at = self.reports_read_at = float("-inf")
+        self.clock_reading: ClockReading | None = None
         # The enrolled servers. They are read again only if `roster` has changed, or if somebody asks for their reports.
         self.enrolled: dict[str, ServerRecord] = {}
         self.listed: dict[str, ServerRecord] = {}  # a restored database may also list servers that were removed since
@@ -42,12 +44,16 @@ class DatabaseView:
         self.environment = self.last_known = environment
         self.read_started_at, self.synced_at = started, now
 
+    def set_clock(self, time: float | None) -> None:
+        """`time` is what the database's clock showed in the read of `set_environment`."""
+        self.clock_reading = None if time is None else ClockReading("database", time, self.read_started_at, self.synced_at)
+
     def clear_environment(self) -> None:
         self.environment = self.roster = None  # the database may be replaced before it is back
 
     def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant, basis: object) -> None:
         """Use the servers of a read, unless it has none, or a later read had them. `basis` is from before the read."""
-        environment, _, servers, read_at = snapshot
+        environment, servers, read_at = snapshot.environment, snapshot.servers, snapshot.read_at
         if servers is None or not self._server_reads.accept_if_newest(read_number):
             return
         if read_at is not None:

@@ -12,7 +12,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.old_version import VersionContent, old_version_place, seal_old_version
 from ssod.db import schema as t
 from ssod.db.bulk import insert_rows
-from ssod.db.clock import read_database_microseconds
+from ssod.db.history import read_next_history_time
 from ssod.recovery.old_versions import decrypt_old_version, keyring_for_old_versions
 from ssod.rotation.old_versions import OldVersionKey
 
@@ -65,7 +65,7 @@ def _move_mapping_histories(connection: Connection, keyring: Keyring, renamed: M
     for application, name in sorted(newest):
         sources[application, renamed.get(name, name)].append((application, name))
 
-    records, versions, now = [], [], read_database_microseconds(connection)
+    records, versions, now = [], [], read_next_history_time(connection)
     for (application, name), candidates in sources.items():
         own = [each for each in candidates if each in live or each[1] in renamed]
         source = max(own, key=lambda each: (each in live, newest[each]), default=(application, ""))

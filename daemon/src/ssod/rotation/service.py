@@ -17,6 +17,7 @@ from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
 from ssod.common.ports import Call, MasterNoticeResult
+from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
 from ssod.core.ha.rollback import HINT_REPAIR_DATABASE
@@ -36,6 +37,7 @@ from ssod.system import audit_barrier
 PEER_KEY_QUERY_TIMEOUT_SECONDS = 10.0
 # The size of the batches that re-encrypt the last signatures.
 SIGNATURE_BATCH_ROWS = 2000
+UNKNOWN_AGE = "its age is uncertain until the master has seen steady clocks for 24 hours: prune it then, or with --days 0"
 
 
 class RotationProgress(NamedTuple):
@@ -153,7 +155,7 @@ class RotationService(ServiceBase):
                 return RotationPrepareResult(False, current, environment.next_key.key_id)
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
-            now = self._node.clock.now().utc
+            now = self._next_rotation_time()
             secret = generate_master_secret(self._random, format_timestamp(now))
             permit.audit("prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
@@ -169,6 +171,10 @@ class RotationService(ServiceBase):
             await self._keyring_store.update_if_present(lambda in_keyring: in_keyring.with_secret(secret))
             await self._node_sync.sync()
             return RotationPrepareResult(True, current, secret.id)
+
+    def _next_rotation_time(self, after: datetime | None = None) -> datetime:
+        """These times say which secret is the newest, and for how long a prune keeps a retired one."""
+        return time_after(self._node.clock_guard.time_to_record(), after, *self._node.ledger.rotation_times)
 
     def _is_next_key_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
         """In a restored database, the next secret may be one that is retired by now."""
@@ -211,7 +217,7 @@ class RotationService(ServiceBase):
                 self._node.state.epoch,
                 current,
                 next_key.key_id,
-                self._node.clock.now().utc,
+                self._next_rotation_time(next_key.created_at),
             )
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
@@ -297,7 +303,9 @@ class RotationService(ServiceBase):
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR_DATABASE)
             progress, now = await self._count(environment), self._node.clock.now().utc
             retired_at = _secret_retirement_times(environment, keyring, self._node.ledger)
-            pruned, kept = _select_prunable_secrets(retired_at, progress, now - timedelta(days=days), count)
+            pruned, kept = _select_prunable_secrets(retired_at, progress, now - timedelta(days=days) if days else None, count)
+            if days and self._node.clock_guard.is_expiry_paused:
+                pruned, kept = [], [*(SecretKeptFromPrune(key, UNKNOWN_AGE) for key in pruned), *kept]
             outdated = await self._describe_outdated_server(current) if pruned else None
             if outdated is not None:
                 # The server that is behind may still encrypt with one of these secrets, or have a cached value under it. So keep
@@ -331,7 +339,7 @@ def _secret_retirement_times(environment: Environment, keyring: Keyring, ledger:
 
 
 def _select_prunable_secrets(
-    retired_at: dict[bytes, datetime], progress: RotationProgress, before: datetime, count: int
+    retired_at: dict[bytes, datetime], progress: RotationProgress, before: datetime | None, count: int
 ) -> tuple[list[bytes], list[SecretKeptFromPrune]]:
     """Sort the retired secrets: those that may be removed, and those that stay, each with the reason."""
     newest = sorted(retired_at, key=lambda key: retired_at[key], reverse=True)
@@ -342,7 +350,7 @@ def _select_prunable_secrets(
             kept.append(SecretKeptFromPrune(key, f"{in_use} are sealed under it: re-encrypt them first"))
         elif number < count:
             kept.append(SecretKeptFromPrune(key, f"it is one of the {count} that were retired last"))
-        elif retired_at[key] > before:
+        elif before is not None and retired_at[key] > before:
             kept.append(SecretKeptFromPrune(key, f"it was retired only at {format_timestamp(retired_at[key])}"))
         else:
             pruned.append(key)

@@ -3,11 +3,13 @@
 import asyncio
 from collections import OrderedDict
 from collections.abc import Collection
+from datetime import datetime
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from ssod.common.ports import Call, MasterNoticeResult
+from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_ledger_records
 from ssod.core.ha.rollback import ledger_from_keyring
@@ -113,6 +115,10 @@ class SecretService(ServiceBase):
             raise NoMasterSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
         return self._node.keyring
 
+    def _next_backup_time(self) -> datetime:
+        """The database, the ledgers and the control node take the backup with the latest time for the newest."""
+        return time_after(self._node.utc_now(), *self._node.ledger.backup_times)
+
     async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
         """Return the whole keyring as an encrypted age file. This file counts as a backup only after somebody has verified it."""
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
@@ -133,7 +139,7 @@ class SecretService(ServiceBase):
             keyring.environment,
             keyring.current.id.hex(),
             sorted(key.hex() for key in keyring.keys),
-            format_timestamp(self._node.clock.now().utc),
+            format_timestamp(self._next_backup_time()),
             self._node.state.server,
             "passphrase" if passphrase is not None else "recipients",
             reminder,
@@ -168,8 +174,7 @@ class SecretService(ServiceBase):
         if record:
             self._node.require_master()
             self._node.view.rollback.raise_if_repair_needed(own_keyring)
-            timestamp = self._node.clock.now().utc
-            entry = BackupRecord(digest, own_keyring.current.id, timestamp, place, protection)
+            entry = BackupRecord(digest, own_keyring.current.id, self._next_backup_time(), place, protection)
             await self._executor(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )

@@ -133,6 +133,7 @@ def test_waiting_time_for_a_lost_master_is_configurable() -> None:
         (RESOLVED, OPEN, True, False),
         (ACTIVE, OPEN._replace(ended_at=NOW - ALERT_HOLD_OFF_SECONDS + 0.1), False, False),
         (ACTIVE, OPEN._replace(ended_at=NOW - ALERT_HOLD_OFF_SECONDS), True, False),
+        (ACTIVE, OPEN._replace(ended_at=NOW + 86_400), True, False),
         (RESOLVED, OPEN._replace(ended_at=NOW - 1), False, True),
         (ACTIVE._replace(subject="m1"), OPEN, True, False),
         (RESOLVED._replace(event=ALERT_SECRET_OLD), OPEN, False, True),

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import datetime
 import hashlib
 import json
 import pathlib
@@ -14,14 +15,24 @@ import sys
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import choose_dump_host, dump_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import choose_dump_host, dump_errors, next_dump_name
 
 SHA256 = hashlib.sha256(b"dump").hexdigest()
-PROOF = {"environment_id": "e1", "current_key_id": "k1", "key_ids": ["k1"], "backup_key_ids": ["k1", "k2"], "schema_revision": "0007"}
+PROOF = {
+    "environment_id": "e1",
+    "current_key_id": "k1",
+    "key_ids": ["k1"],
+    "backup_key_ids": ["k1", "k2"],
+    "schema_revision": "0007",
+}
 
 
 def run(directory: pathlib.Path, options: dict[str, t.Any], *arguments: str) -> str:
-    play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"holdfast.sso.environment_backup": {"engine": "sqlite", **options}}]}
+    play = {
+        "hosts": "localhost",
+        "gather_facts": False,
+        "tasks": [{"holdfast.sso.environment_backup": {"engine": "sqlite", **options}}],
+    }
     (directory / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "play.json", *arguments]
     return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False).stdout
@@ -33,7 +44,10 @@ def keep(directory: pathlib.Path, content: str, proof: dict[str, t.Any]) -> str:
         (directory / name).write_text(text)
     dump = {"file": "database.sqlite", "host": "m1", "made_at": "2026-12-28T01:00:00Z", "sha256": SHA256}
     secret = {"path": str(directory / "b.age"), "sha256": "ab", "protection": "passphrase"}
-    return run(directory, {"act": "keep", "directory": "now.part", "environment": "production", "dump": dump, "secret": secret, "proof": proof})
+    return run(
+        directory,
+        {"act": "keep", "directory": "now.part", "environment": "production", "dump": dump, "secret": secret, "proof": proof},
+    )
 
 
 def test_the_primary_makes_the_dump() -> None:
@@ -43,11 +57,24 @@ def test_the_primary_makes_the_dump() -> None:
 
 def test_without_a_primary_the_refusal_has_the_error_of_each_host() -> None:
     hosts = {"n1": {"stdout": "", "stderr": "no such\n\tsocket"}, "n2": {"stdout": "f", "stderr": ""}}
-    assert dump_errors("postgresql", hosts) == ["no host of n1, n2 runs the SSO database as its primary: bring it back first", "n1: no such socket"]
+    assert dump_errors("postgresql", hosts) == [
+        "no host of n1, n2 runs the SSO database as its primary: bring it back first",
+        "n1: no such socket",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("earlier", "expected"),
+    [(["20260301T000000Z", "XYZ"], "20260305T100000Z"), (["20260414T235959Z", "20260301T000000Z"], "20260415T000000Z")],
+)
+def test_a_new_dump_sorts_last_whatever_the_clock_says(earlier: list[str], expected: str) -> None:
+    assert next_dump_name(datetime.datetime(2026, 3, 5, 10, tzinfo=datetime.UTC), earlier) == expected
 
 
 def test_a_database_of_others_is_refused() -> None:
-    assert [error.partition(":")[0] for error in dump_errors("external", {"m1": {"skipped": True}})] == ["sso_database_engine is external"]
+    assert [error.partition(":")[0] for error in dump_errors("external", {"m1": {"skipped": True}})] == [
+        "sso_database_engine is external"
+    ]
 
 
 @pytest.mark.slow
@@ -67,7 +94,13 @@ def test_a_proved_pair_is_kept_in_private_files_with_a_manifest(tmp_path: pathli
     assert kept == dict.fromkeys(("database.sqlite", "secret.age", "secret.age.about.json", "manifest.json"), 0o600)
     assert (tmp_path / "now/secret.age").read_text() == "backup"
     manifest = json.loads((tmp_path / "now/manifest.json").read_text())
-    assert manifest["database"] == {"file": "database.sqlite", "engine": "sqlite", "sha256": SHA256, "bytes": 4, "schema_revision": "0007"}
+    assert manifest["database"] == {
+        "file": "database.sqlite",
+        "engine": "sqlite",
+        "sha256": SHA256,
+        "bytes": 4,
+        "schema_revision": "0007",
+    }
     assert manifest["secret"] == {"file": "secret.age", "sha256": "ab", "key_ids": ["k1", "k2"], "protection": "passphrase"}
 
 
@@ -76,6 +109,8 @@ def test_a_proved_pair_is_kept_in_private_files_with_a_manifest(tmp_path: pathli
     ("content", "proof", "reason"),
     [("damaged", {"proof": PROOF}, "differs from the dump on m1"), ("dump", {"refused": "key k2 is missing"}, "key k2 is missing")],
 )
-def test_a_damaged_copy_or_a_failed_proof_is_refused_once(tmp_path: pathlib.Path, content: str, proof: dict[str, t.Any], reason: str) -> None:
+def test_a_damaged_copy_or_a_failed_proof_is_refused_once(
+    tmp_path: pathlib.Path, content: str, proof: dict[str, t.Any], reason: str
+) -> None:
     assert keep(tmp_path, content, proof).count(reason) == 1
     assert not (tmp_path / "now").exists()

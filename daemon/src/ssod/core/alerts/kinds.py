@@ -268,7 +268,8 @@ def due_alert_notifications(stable: Iterable[AlertCondition], sent: Iterable[Sen
     for condition in stable:
         last = known.get(condition.key)
         is_open = last is not None and last.ended_at is None
-        if condition.is_active and not is_open and (last is None or now - (last.ended_at or 0.0) >= ALERT_HOLD_OFF_SECONDS):
+        # An end in the future was recorded while the clock was ahead. It must not silence the event until then.
+        if condition.is_active and not is_open and (last is None or abs(now - (last.ended_at or 0.0)) >= ALERT_HOLD_OFF_SECONDS):
             notifications.append(AlertNotification(condition, None))
         elif not condition.is_active and is_open:
             notifications.append(AlertNotification(condition, last))

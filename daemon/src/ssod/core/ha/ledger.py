@@ -108,6 +108,14 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
         records = set(self.records)
         return [each for each in self.revocations if cancel_revocation_record(each) not in records]
 
+    @property
+    def rotation_times(self) -> list[datetime | None]:
+        return [time for each in self.secrets for time in (each.created_at, each.retired_at)]
+
+    @property
+    def backup_times(self) -> list[datetime]:
+        return [each.backup.verified_at for each in self.secrets if each.backup is not None]
+
     def has_removed_server(self, server: str, enrolled_at: datetime | None) -> bool:
         return enrolled_at is not None and server_removal_record(server, enrolled_at) in self.records
 

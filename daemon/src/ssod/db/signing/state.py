@@ -21,7 +21,7 @@ MAX_REPORTED_ROWS = 200
 
 
 class SigningHost(Protocol):
-    """What signing needs from the server. Other threads call this."""
+    """What a transaction needs from the server. Other threads call this."""
 
     @property
     def keyring(self) -> Keyring | None: ...
@@ -32,6 +32,14 @@ class SigningHost(Protocol):
 
     @property
     def pruned_key_ids(self) -> frozenset[bytes]: ...
+
+    @property
+    def is_expiry_paused(self) -> bool:
+        """Whether a clock has jumped. Then no row may be deleted because of its age."""
+
+    @property
+    def earliest_database_time(self) -> float:
+        """If the database's clock shows less than this (seconds since 1970), it has jumped back."""
 
     def utc_now(self) -> datetime: ...
 
@@ -46,6 +54,8 @@ class StandaloneHost(NamedTuple):
 
     keyring: Keyring | None = None
     pruned_key_ids: frozenset[bytes] = frozenset()
+    is_expiry_paused: bool = False
+    earliest_database_time: float = 0.0
 
     @property
     def environment_id(self) -> str:

@@ -111,6 +111,7 @@ class DatabaseSync:
         """
         node, environment = self._node, snapshot.environment
         node.view.set_environment(environment, started.monotonic, node.clock.monotonic())
+        node.view.set_clock(snapshot.clock)
         duplicate = await self._lease.find_duplicate_instance(environment)
         if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
             node.apply_event(HigherEpochInLedger(ledger_before.master, ledger_before.epoch))
