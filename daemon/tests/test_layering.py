@@ -143,9 +143,11 @@ def test_plugins_never_import_the_daemon() -> None:
 
 def test_cli_imports_no_internals_of_the_daemon() -> None:
     """ssoctl is a client. It imports no services, HTTP code, sealing or keyring of the daemon. From `system`, it takes only the
-    protection of its own memory.
+    protection of its own memory, and the syncing of files.
     """
     for path in (SOURCE / "cli").rglob("*.py"):
         assert imported_packages(path) <= {"core", "errors", "config", "audit", "entsso", "db", "schemas", "system"}, path
-        assert all(name.startswith("ssod.system.memory") for name in imports(path) if name.startswith("ssod.system")), path
+        assert all(
+            name.startswith(("ssod.system.memory", "ssod.system.disk")) for name in imports(path) if name.startswith("ssod.system")
+        ), path
         assert "ssod.core.crypto.keyring" not in imports(path)

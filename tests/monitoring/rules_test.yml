@@ -164,6 +164,16 @@ tests:
         eval_time: 60s
         exp_samples: [{labels: '{place="offsite:"}', value: 1}]
 
+  - name: vanished values are reported once, although all servers report them
+    interval: 3s
+    input_series:
+      - {series: 'ssod_values_vanished{environment="prod",server="m1"}', values: "0x9 1x20"}
+      - {series: 'ssod_values_vanished{environment="prod",server="s1"}', values: "0x9 1x20"}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="SsoValuesVanished", alertstate="firing"})
+        eval_time: 60s
+        exp_samples: [{labels: '{}', value: 1}]
+
   - name: a rejected row is reported after ten seconds, even if only one plain server knows it
     interval: 3s
     input_series:

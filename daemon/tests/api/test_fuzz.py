@@ -170,6 +170,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/transit/rewrap/app:c", {"batch_input": [{"ciphertext": "vault:v1:hf1.AUPT743p4gdpJf2N"}]}),
     ("GET", "/v1/peer/keyring?wait=0", None),
     ("POST", "/v1/snapshots", {}),
+    ("POST", "/v1/snapshots/release", {}),
     ("GET", "/v1/snapshots", None),
     ("GET", "/v1/snapshots/status", None),
     ("GET", "/v1/peer/snapshots", None),

@@ -146,6 +146,7 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("manage secret", "POST", "/v1/secret/prune", {"days": 400, "count": 2, "dry_run": True}),
     ("manage secret", "POST", "/v1/snapshots", {}),
     ("manage secret", "GET", "/v1/snapshots", None),
+    ("manage secret", "POST", "/v1/snapshots/release", {}),
     ("manage master", "POST", "/v1/master/activate", {"dry_run": True}),
     ("manage master", "POST", "/v1/master/deactivate", {"dry_run": True}),
     ("manage master", "GET", "/v1/master/candidates", None),

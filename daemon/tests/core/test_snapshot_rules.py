@@ -3,21 +3,26 @@
 from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
+from itertools import accumulate
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ssod.core.snapshots import (
+    KeptSnapshot,
     LastRun,
     Retention,
     SnapshotName,
     find_snapshots,
     is_overdue,
     is_rclone_path,
+    next_counter,
     next_snapshot_time,
+    order_snapshots,
     parse_snapshot_name,
     select_expired,
+    select_for_room,
     series_name,
 )
 
@@ -101,3 +106,35 @@ def test_place_is_overdue_without_a_change_if_the_daily_snapshot_is_missing() ->
 def test_path_that_could_hold_a_credential_or_an_option_is_refused(path: str) -> None:
     assert not is_rclone_path(path)
     assert is_rclone_path("off-site:bucket/a b")
+
+
+def counted(*names: SnapshotName) -> dict[SnapshotName, int]:
+    """The counters of snapshots that were made in this order."""
+    counters = accumulate(names, lambda highest, name: next_counter(highest, name.taken_at), initial=0)
+    return dict(zip(names, list(counters)[1:], strict=True))
+
+
+@pytest.mark.parametrize("wrong", [at(40 * 24), at(-40 * 24), at(23)], ids=["ahead", "far behind", "on an earlier day"])
+def test_snapshot_from_a_wrong_clock_is_not_the_newest_and_displaces_no_daily_one(wrong: SnapshotName) -> None:
+    counters = counted(at(1), at(25), at(49), wrong, at(50), at(51))
+    assert list(order_snapshots(counters, at(51).taken_at)) == list(counters)
+    expired = select_expired(dict.fromkeys(counters, True), at(51), Retention(last=2, daily=3), counters)
+    assert set(expired) <= {wrong, at(49)}
+
+
+def test_clock_that_is_behind_removes_no_daily_snapshot() -> None:
+    counters = counted(at(1), at(25), at(49), at(-999), at(-998))
+    assert select_expired(dict.fromkeys(counters, True), at(-998), Retention(last=1, daily=3), counters) == [at(-999)]
+
+
+@pytest.mark.parametrize(("present", "staying"), [((1, 2, 3, 4), 2), ((0, 1, 3, 4), 1)], ids=["has it", "has missed it"])
+def test_last_snapshot_from_before_a_loss_stays(present: tuple[int, ...], staying: int) -> None:
+    counters, kept = counted(*map(at, present)), KeptSnapshot(str(at(2)), next_counter(0, at(2).taken_at))
+    others = [at(hour) for hour in present if hour not in (staying, 4)]
+    assert select_expired(dict.fromkeys(counters, True), at(4), Retention(last=1, daily=0), counters, kept) == others
+    assert select_for_room(order_snapshots(counters, at(4).taken_at), kept, is_expiry_paused=False) == others
+
+
+def test_daily_snapshots_make_room_last_while_expiry_is_paused() -> None:
+    order = order_snapshots(counted(at(1), at(25), at(26), at(27)), at(27).taken_at)
+    assert select_for_room(order, None, is_expiry_paused=True) == [at(25), at(26), at(1)]

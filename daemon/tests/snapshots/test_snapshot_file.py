@@ -179,7 +179,7 @@ def test_find_describes_a_renamed_file_by_its_content(place: Path) -> None:
 def test_snapshot_that_lacks_values_is_taken_only_by_its_name(place: Path) -> None:
     loss, output = Loss("2 configurations have vanished", name_of_day(2)), str(place.parent / "got")
     _, emptied = (put_counted(place, day, 0, loss) for day in ("2021-01-01", "2021-01-02"))
-    with pytest.raises(InvalidValue, match="lacks values: 2 configurations have vanished") as refused:
+    with pytest.raises(InvalidValue, match="lacks values, because 2 configurations have vanished") as refused:
         fetch_snapshot(Fetch(str(place), output, None, None))
     assert refused.value.conditions == (str(place / name_of_day(2)), str(emptied))
     assert fetch_snapshot(Fetch(str(emptied), output, None, None)).previous == str(place / name_of_day(3))

@@ -216,6 +216,18 @@ def test_snapshots_overdue(env: Environment, master: str, alerts: Alerts, runboo
     alerts.wait_until_false("SsoSnapshotsOverdue")
 
 
+def test_values_vanished(env: Environment, master: str, alerts: Alerts, runbook: OpenRunbook) -> None:
+    env.api(master, "PUT", "/v1/applications/vanishing", {"fields": [{"name": "password"}]})
+    env.ssh(master, "ssoctl snapshot create")
+    with alerts.expect_firing("SsoValuesVanished"):
+        env.sql(DATABASE, "DELETE FROM application WHERE name = 'vanishing'")
+        env.ssh(master, "ssoctl snapshot create")
+    with runbook("values-vanished") as book:
+        book.run(master, {"ssoctl snapshot status": 5})
+        book.run(master)
+    alerts.wait_until_false("SsoValuesVanished")
+
+
 def test_sealed_copy_missing(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
     with alerts.expect_firing("SsoNoKeyring"):
         env.ssh(standby, f"systemctl stop ssod && rm {SEALED}")

@@ -11,6 +11,7 @@ from ssod.alerts.webhook_sink import WebhookSink
 from ssod.common.executor import BlockingExecutor, disk_timeout_error
 from ssod.config import Config
 from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_alertmanager_message
+from ssod.core.alerts.conditions import SnapshotAlertFacts
 from ssod.core.alerts.kinds import AlertThresholds
 from ssod.db.database import Database
 from ssod.node.state import Node
@@ -31,7 +32,7 @@ class AlertMonitor:
         database: Database,
         executor: BlockingExecutor,
         count: Callable[[bool], None],
-        snapshot_places: Callable[[], dict[str, str | None]],
+        snapshots: Callable[[], SnapshotAlertFacts],
     ) -> None:
         events = config.events
         self._source = AlertSource(events.environment, config.server.address, events.runbooks)
@@ -48,7 +49,7 @@ class AlertMonitor:
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
         thresholds = AlertThresholds(events.master_lost_after, events.certificate_days, events.secret_days)
-        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert, snapshot_places)
+        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert, snapshots)
 
     def background_loops(self) -> Iterator[BackgroundLoop]:
         if self._queues:

@@ -13,7 +13,7 @@ from datetime import UTC, datetime
 from ssod.alerts.repository import AlertRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
-from ssod.core.alerts.conditions import EnvironmentAlertFacts, LocalAlertFacts, evaluate_alert_conditions
+from ssod.core.alerts.conditions import EnvironmentAlertFacts, LocalAlertFacts, SnapshotAlertFacts, evaluate_alert_conditions
 from ssod.core.alerts.kinds import (
     ALERT_DATABASE_UNREACHABLE,
     ALERT_ROWS_REJECTED,
@@ -42,14 +42,14 @@ class AlertService:
         executor: BlockingExecutor,
         thresholds: AlertThresholds,
         send: Callable[[AlertEvent], None],
-        snapshot_places: Callable[[], dict[str, str | None]] = dict,
+        snapshots: Callable[[], SnapshotAlertFacts] = SnapshotAlertFacts,
     ) -> None:
         self._node = node
         self._repository = repository
         self._executor = executor
         self._thresholds = thresholds
         self._send = send
-        self._snapshot_places = snapshot_places
+        self._snapshots = snapshots
         self._active_since: AlertStartTimes = {}
         # For the events that are not recorded in the database: since when each is active, and when its beginning was sent.
         self._unrecorded_since: dict[str, AlertStartTimes] = {}
@@ -129,7 +129,7 @@ class AlertService:
             node.certificate.expiring_ca,
             summarize_takeovers(node.takeover.state),
             node.view.rollback.describe(node.keyring),
-            tuple(self._snapshot_places().items()),
+            self._snapshots(),
             renewal_problem=node.certificate.renewal_problem,
         )
 

@@ -1,8 +1,9 @@
 """Decides about snapshots: what a file is called, when the next one is due, and which ones a place keeps."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 from typing import Annotated, NamedTuple
 
 import msgspec
@@ -13,6 +14,7 @@ MAX_SNAPSHOT_AGE = 86400.0
 SETTLE_SECONDS = 2.0
 # Snapshots take at most this share of the time.
 MAX_BUSY_SHARE = 0.1
+REREAD_BYTES_PER_SECOND = 2000
 CLOCK_TOLERANCE = timedelta(minutes=5)
 
 Counter = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
@@ -107,13 +109,57 @@ class Retention(NamedTuple):
     daily: int
 
 
-def select_expired(snapshots: Mapping[SnapshotName, bool], verified: SnapshotName, retention: Retention) -> list[SnapshotName]:
+class KeptSnapshot(NamedTuple):
+    """The last snapshot from before values vanished."""
+
+    name: str
+    counter: int
+
+
+def select_kept(complete: Mapping[SnapshotName, Order], kept: KeptSnapshot | None) -> set[SnapshotName]:
+    """A place that has missed the kept snapshot keeps its last one before that. `complete` has the oldest first."""
+    if kept is None:
+        return set()
+    before = [name for name, order in complete.items() if order.counter <= kept.counter]
+    return {*before[-1:], *(name for name in complete if str(name) == kept.name)}
+
+
+def select_last_of_days(names: Sequence[SnapshotName]) -> list[SnapshotName]:
+    """A day also ends where the clock went back, so that a snapshot with a wrong time does not replace the real one of that day."""
+    ends = [a for a, b in pairwise(names) if a.taken_at.date() != b.taken_at.date() or b.taken_at < a.taken_at]
+    return [*ends, *names[-1:]]
+
+
+def select_expired(
+    snapshots: Mapping[SnapshotName, bool],
+    verified: SnapshotName,
+    retention: Retention,
+    counters: Mapping[SnapshotName, int] | None = None,
+    kept: KeptSnapshot | None = None,
+) -> list[SnapshotName]:
     """Which snapshots to remove, now that `verified` was read back. Only older ones of the same series can expire."""
-    older = sorted(name for name in snapshots if name.series == verified.series and name.taken_at < verified.taken_at)
+    series = {name: (counters or {}).get(name) for name in (*snapshots, verified) if name.series == verified.series}
+    order = order_snapshots(series, verified.taken_at)
+    older = [name for name in order if order[name] < order[verified]]
     complete = [*(name for name in older if snapshots[name]), verified]
-    last_of_day = list({name.taken_at.date(): name for name in complete}.values())
-    kept = {*complete[::-1][: retention.last], *last_of_day[::-1][: retention.daily]}
-    return [name for name in older if name not in kept]
+    staying = {*complete[::-1][: retention.last], *select_kept({name: order[name] for name in complete}, kept)}
+    # If some are dated later than the newest one, nobody knows which clock was right. So count the days on both sides.
+    for is_later in (False, True):
+        ends = [name for name in select_last_of_days(complete) if (name.taken_at > verified.taken_at) == is_later]
+        days = sorted({name.taken_at.date() for name in ends}, reverse=True)[: retention.daily]
+        staying.update(name for name in ends if name.taken_at.date() in days)
+    return [name for name in older if name not in staying]
+
+
+def select_for_room(
+    complete: Mapping[SnapshotName, Order], kept: KeptSnapshot | None, *, is_expiry_paused: bool
+) -> list[SnapshotName]:
+    """Which snapshots may be removed to make room, and in which order. While expiry is paused, new snapshots pile up, and must not
+    displace the daily ones.
+    """
+    names, staying = list(complete), select_kept(complete, kept)
+    daily = set(select_last_of_days(names) if is_expiry_paused else ())
+    return sorted((name for name in names[:-1] if name not in staying), key=lambda name: name in daily)
 
 
 class LastRun(NamedTuple):
@@ -137,6 +183,11 @@ def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval:
         last.started + (last.making + last.copying) / MAX_BUSY_SHARE,
         0.0 if is_urgent else last.started + interval,
     )
+
+
+def is_reading_due(size: int, seconds_since_reading: float) -> bool:
+    """Whether to read a saved file again. Downloads can cost money, so a large file is read less often."""
+    return seconds_since_reading * REREAD_BYTES_PER_SECOND >= size
 
 
 def is_overdue(unsaved_seconds: float | None, snapshot_age: float | None, limit: float) -> bool:

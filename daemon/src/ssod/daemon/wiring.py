@@ -103,7 +103,9 @@ class Services:
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
-        self.repair = RollbackRepairService(context, self.mastership, RollbackRepairRepository(database), rights)
+        self.repair = RollbackRepairService(
+            context, self.mastership, RollbackRepairRepository(database), rights, self.snapshots.accept_restore
+        )
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)
         self.pauses = TakeoverService(context, takeovers)

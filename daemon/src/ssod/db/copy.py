@@ -10,13 +10,14 @@ from ssod.db import schema as t
 from ssod.db.clock import as_utc
 from ssod.db.migrations import upgrade_in_transaction
 from ssod.db.schema_version import read_stored_schema_version
+from ssod.db.snapshot_notes import put_checkpoint, put_mark, read_notes
 from ssod.errors import DatabaseSchemaRefused, RestoreRefused
 
 COPY_BATCH_ROWS = 1000
 COPY_BATCH_BYTES = 8 << 20
 
 # First copy the tables to which others refer. `environment` is last, because a trigger changes it when servers are inserted. Leave
-# out `tolerance`, because the migrations fill it, and `snapshot_place`, because it says nothing about a copy.
+# out `tolerance`, because the migrations fill it, and `snapshot_place`, because its places say nothing about a copy.
 TABLES_IN_COPY_ORDER = [
     *(table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance, t.snapshot_place)),
     t.environment,
@@ -44,6 +45,9 @@ def copy_rows(old: Connection, new: Connection) -> None:
     for table in TABLES_IN_COPY_ORDER:
         for rows in read_in_batches(old, table):
             new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
+    if (checkpoint := read_notes(old).checkpoint) is not None:
+        put_checkpoint(new, checkpoint)
+    put_mark(new, "restored")
 
 
 def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[Row[Any]]]:

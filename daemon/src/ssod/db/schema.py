@@ -321,7 +321,7 @@ takeover_standby = Table(
 )
 
 # What each place for snapshots has saved. snapshots/repository.py describes the columns (PlaceState). The master takes its places
-# from its configuration, never from here.
+# from its configuration, never from here. db/snapshot_notes.py keeps rows here too.
 snapshot_place = Table(
     "snapshot_place",
     metadata,

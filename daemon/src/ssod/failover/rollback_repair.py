@@ -1,5 +1,6 @@
 """Repairs the SSO database after a rollback: writes back the master, the secrets and the revocations that the servers have seen."""
 
+from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
@@ -53,7 +54,12 @@ def _describe_withdrawal(right: str) -> str:
 
 class RollbackRepairService(ServiceBase):
     def __init__(
-        self, context: ServiceContext, mastership: MastershipService, repository: RollbackRepairRepository, rights: RightsRepository
+        self,
+        context: ServiceContext,
+        mastership: MastershipService,
+        repository: RollbackRepairRepository,
+        rights: RightsRepository,
+        accept_restore: Callable[[], Awaitable[None]],
     ) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
@@ -61,6 +67,7 @@ class RollbackRepairService(ServiceBase):
         self._mastership = mastership
         self._repository = repository
         self._rights = rights
+        self._accept_restore = accept_restore
 
     async def repair(self, call: Call, *, dry_run: bool) -> RollbackRepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
@@ -78,6 +85,8 @@ class RollbackRepairService(ServiceBase):
         elif repairable:
             node.require_master()
         rows = await self._write_back(permit, dry_run=dry_run)
+        if not dry_run:
+            await self._accept_restore()
         lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [*(each for each in repairable if each not in lost), *rows]
         return RollbackRepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
@@ -93,6 +102,8 @@ class RollbackRepairService(ServiceBase):
         repairable = self._node.view.rollback.repairable_losses(self._node.keyring)
         if repairable and not dry_run:
             await self._write_back(permit, dry_run=False)
+        if (changed or repairable or after_restore) and not dry_run:
+            await self._accept_restore()
         return changed or bool(repairable), replies
 
     async def _write_back(self, permit: Permit, *, dry_run: bool) -> list[str]:

@@ -19,6 +19,7 @@ from ssod.db.records import Environment
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
+from ssod.db.snapshot_notes import put_mark
 from ssod.errors import RestoreRefused
 from ssod.recovery.old_versions import check_old_versions
 from ssod.recovery.renamed_history import rename_in_history
@@ -129,6 +130,7 @@ class RecoveryRepository(Repository):
                 revoke_certificates(connection, server, now)
             connection.execute(delete(t.server))
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
+            put_mark(connection, "restored")
             rename_in_history(connection, keyring, renamed)
             _rename_role_members(connection, renamed)
             _rename_application_principals(connection, renamed)

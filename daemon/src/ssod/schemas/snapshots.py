@@ -36,11 +36,23 @@ class SnapshotStatus(ApiAnswer, frozen=True, kw_only=True):
 
     places: list[SnapshotPlace]
     sentence: str
+    loss: SnapshotLoss | None = None
 
 
 class SnapshotCreated(ApiAnswer, frozen=True, kw_only=True):
+    """`missing_in` has the places that have neither this snapshot nor a later one."""
+
     snapshot: str
     places: list[SnapshotPlace]
+    missing_in: list[str] | None = None
+    loss: SnapshotLoss | None = None
+
+
+class SnapshotReleased(ApiAnswer, frozen=True, kw_only=True):
+    """`released` is the snapshot that was kept, and now expires like all others."""
+
+    changed: bool
+    released: str | None = None
 
 
 class ListedSnapshot(ApiAnswer, frozen=True, kw_only=True):
@@ -86,6 +98,14 @@ def describe_overdue(places: Sequence[SnapshotPlace]) -> str | None:
         if place.overdue
     ]
     return f"snapshots are overdue in {', '.join(overdue)}" if overdue else None
+
+
+def describe_loss(loss: SnapshotLoss) -> str:
+    return f"{loss.sentence}; the snapshot {loss.kept} from before is kept"
+
+
+def describe_concerns(places: Sequence[SnapshotPlace], loss: SnapshotLoss | None) -> str | None:
+    return "; ".join(filter(None, (describe_loss(loss) if loss else None, describe_overdue(places)))) or None
 
 
 def describe_places(places: Sequence[SnapshotPlace]) -> str:

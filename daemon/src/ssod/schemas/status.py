@@ -91,6 +91,7 @@ class Database(ApiAnswer, frozen=True, kw_only=True):
     kind: DatabaseKind
     detail: str | None = None
     schema_fits: bool | None = None
+    collation_problem: str | None = None
     newest_snapshot: str | None = None
 
 

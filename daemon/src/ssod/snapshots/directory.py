@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import IO
 
 from ssod.core.limits import format_byte_size
-from ssod.core.snapshots import SnapshotName, find_snapshots, is_in_future
-from ssod.snapshots.file import HEAD_BYTES, About, read_heads
+from ssod.core.snapshots import Order, SnapshotName, find_snapshots, is_in_future, select_for_room
+from ssod.snapshots.file import HEAD_BYTES, About, order_by_abouts, read_heads
 from ssod.system.disk import sync_name, sync_path
 
 # No snapshot is written that would leave less free space than this share of the disk, or than MAX_RESERVED_BYTES.
@@ -100,21 +100,33 @@ class OwnDirectory(Directory):
         os.rename(draft.name, self.path / str(name))
         sync_path(self.path)
 
+    def read_series(self, series: str) -> tuple[dict[SnapshotName, Order], dict[SnapshotName, About]]:
+        """The complete snapshots, the oldest first, and their descriptions."""
+        names = [name for name, is_complete in find_snapshots(self.list_files()).items() if is_complete and name.series == series]
+        abouts = self.read_abouts(names)
+        order = order_by_abouts(names, abouts, datetime.now(UTC))
+        return order, {name: abouts[name] for name in order if name in abouts}
+
     def _prepare(self, series: str, size: int | None) -> None:
         """Remove the oldest snapshots until all take at most half of the space that is left for them. The newest one stays."""
         if not self.path.exists():
             self.path.mkdir(0o700, exist_ok=True)
             sync_name(self.path)
-        now, snapshots = datetime.now(UTC), find_snapshots(self.list_files())
-        names = [name for name in snapshots if snapshots[name] and name.series == series and not is_in_future(name, now)]
-        if not names:
+        now, (order, abouts) = datetime.now(UTC), self.read_series(series)
+        # Without a counter, nobody knows how new a snapshot from the future is.
+        order = {name: order[name] for name in order if (name in abouts and abouts[name].counter) or not is_in_future(name, now)}
+        if not order:
             return
+        newest = next(reversed(abouts.values()), None)
+        removable = select_for_room(
+            order, newest.kept_snapshot if newest else None, is_expiry_paused=newest is not None and newest.expiry_paused
+        )
         free, reserved = self._space()
-        used, size = sum(name.size for name in names), size or names[-1].size
-        available = free + used - reserved
-        if available < names[-1].size + size:
+        used, size = sum(name.size for name in order), size or next(reversed(order)).size
+        if free + sum(name.size for name in removable) - reserved < size:
             return  # the new one would not fit anyway
-        for name in names[:-1]:
+        available = free + used - reserved
+        for name in removable:
             if used + size <= available // 2:
                 break
             self.delete(str(name))

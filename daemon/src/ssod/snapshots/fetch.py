@@ -4,6 +4,7 @@ import shutil
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
+from itertools import chain
 from pathlib import Path
 
 from ssod.core.snapshots import is_in_future, parse_snapshot_name
@@ -98,13 +99,11 @@ def _newest(source: Source, listed: list[Listed]) -> Source:
 
 def _require_no_loss(header: Header, source: Source) -> None:
     if (loss := header.about.loss) is not None:
-        kept = source._replace(name=loss.kept)
-        is_here = _is_good(kept)
-        where = loss.kept if is_here else f"{loss.kept} from another place"
+        kept = next(filter(_is_good, chain([source._replace(name=loss.kept)], _earlier_sources(source))), None)
         raise InvalidValue(
-            f"the newest snapshot in {source.path} lacks values: {loss.sentence}",
-            next_step=f"name the last snapshot from before that, {where}, or the newest one if you accept the loss",
-            conditions=[str(each) for each in ((kept, source) if is_here else (source,))],
+            f"the newest snapshot in {source.path} lacks values, because {loss.sentence}; the last one from before is {loss.kept}",
+            next_step="name the snapshot that you want" + ("" if kept else ", or try another place"),
+            conditions=[str(each) for each in (kept, source) if each],
         )
 
 

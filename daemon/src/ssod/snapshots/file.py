@@ -13,8 +13,8 @@ from typing import IO, Literal, NamedTuple
 
 import msgspec
 
-from ssod.core.snapshot_loss import Loss
-from ssod.core.snapshots import Counter, Order, SnapshotName, order_snapshots
+from ssod.core.snapshot_loss import Census, Checkpoint, Loss
+from ssod.core.snapshots import Counter, KeptSnapshot, Order, SnapshotName, order_snapshots
 from ssod.errors import MSGSPEC_DECODE_ERRORS, BackupDamaged
 
 SNAPSHOT_FORMAT = b"holdfast snapshot 1"
@@ -41,7 +41,16 @@ class About(msgspec.Struct, frozen=True, omit_defaults=True):
     current_key_id: str
     identity: bytes | None
     counter: Counter = 0
+    census: Census | None = None
     loss: Loss | None = None
+    expiry_paused: bool = False
+
+    def checkpoint(self, name: str) -> Checkpoint:
+        return Checkpoint(name, self.counter, self.census, self.loss)
+
+    @property
+    def kept_snapshot(self) -> KeptSnapshot | None:
+        return None if self.loss is None else self.loss.kept_snapshot
 
     @property
     def protection(self) -> Literal["passphrase", "recipients"]:

@@ -1,15 +1,23 @@
 """The jobs that ssod and ssoctl give to the worker (worker.py), and their results."""
 
+from typing import Literal
+
 import msgspec
 
 from ssod.config import DatabaseConfig, TlsConfig
+from ssod.core.snapshot_loss import Checkpoint
 from ssod.core.snapshots import Retention
 from ssod.schemas.snapshots import PlaceKind
 from ssod.secret.backup import BackupDecryptionKey
 
+# "missing" includes a file that is cut off.
+CopyState = Literal["saved", "missing", "damaged"]
+
 
 class Make(msgspec.Struct, frozen=True, tag=True):
-    """`keyring` is a keyring document. `spare_directory` is used if `directory` cannot be written."""
+    """`keyring` is a keyring document. `spare_directory` is used if `directory` cannot be written. `previous` and
+    `highest_counter` are what the master remembers. `accepts_loss` releases the kept snapshot.
+    """
 
     database: DatabaseConfig
     keyring: bytes
@@ -19,16 +27,33 @@ class Make(msgspec.Struct, frozen=True, tag=True):
     rights_checked: bool
     directory: str
     spare_directory: str
+    previous: Checkpoint | None = None
+    highest_counter: int = 0
+    accepts_loss: bool = False
+    expiry_paused: bool = False
 
 
-class Made(msgspec.Struct, frozen=True):
-    """The snapshot has every change before `taken_at` (microseconds, by the database's clock), and before `began` (monotonic)."""
+class Made(msgspec.Struct, frozen=True, tag=True):
+    """The snapshot has every change before `taken_at` (microseconds, by the database's clock), and before `began` (monotonic).
+    `marks` are those that it has seen (db/snapshot_notes.py), and `rows` the number of rows in each table.
+    """
 
     directory: str
     name: str
     sha256: str
     taken_at: int
     began: float
+    checkpoint: Checkpoint
+    marks: dict[str, str]
+    rows: dict[str, int]
+
+
+class Unfit(msgspec.Struct, frozen=True, tag=True):
+    """No snapshot was made, because the row `key` could not be restored. `checkpoint` is set if values have vanished too."""
+
+    problem: str
+    key: str
+    checkpoint: Checkpoint | None
 
 
 class Storage(msgspec.Struct, frozen=True, tag=True):
@@ -59,6 +84,15 @@ class Copied(msgspec.Struct, frozen=True):
     cpu_seconds: float = 0.0
     retention_problem: str | None = None
     is_gone: bool = False
+    highest_counter: int = 0
+
+
+class Check(msgspec.Struct, frozen=True, tag=True):
+    """Whether a place still has a snapshot. With `reads`, the file is read too. A standby decides that by itself."""
+
+    name: str
+    target: Storage | Standby
+    reads: bool
 
 
 class ListFiles(msgspec.Struct, frozen=True, tag=True):
@@ -90,4 +124,4 @@ class Unpack(msgspec.Struct, frozen=True, tag=True):
     opener: BackupDecryptionKey
 
 
-Job = Make | Copy | ListFiles | CreateKey | Fetch | Find | Unpack
+Job = Make | Copy | Check | ListFiles | CreateKey | Fetch | Find | Unpack

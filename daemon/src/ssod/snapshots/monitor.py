@@ -5,11 +5,21 @@ from contextlib import suppress
 
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.config import SnapshotsConfig
+from ssod.core.alerts.conditions import SnapshotAlertFacts
 from ssod.core.snapshots import is_overdue
+from ssod.db.snapshot_notes import Notes
 from ssod.errors import DatabaseUnavailable
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.base import format_unix_time
-from ssod.schemas.snapshots import SnapshotPlace, SnapshotStatus, describe_overdue, describe_places
+from ssod.schemas.snapshots import (
+    SnapshotLoss,
+    SnapshotPlace,
+    SnapshotStatus,
+    describe_concerns,
+    describe_loss,
+    describe_overdue,
+    describe_places,
+)
 from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository, earliest
 
 
@@ -21,6 +31,7 @@ class SnapshotMonitor(ServiceBase):
         self._repository = repository
         self._config = config
         self._states: list[PlaceState] | None = None
+        self.notes = Notes(None, {})
         self._clock_offset = 0.0  # the database's time minus the monotonic time (seconds)
         # The last time at which this server read the states while a master noted changes, and whether that is still so.
         self._certain_at: int | None = None
@@ -33,7 +44,7 @@ class SnapshotMonitor(ServiceBase):
             return []
         async with self._reading:  # anybody may ask for the status, so use one thread at most
             try:
-                states, now, has_master = await self._executor(self._repository.read)
+                states, self.notes, now, has_master = await self._executor(self._repository.read)
             except BaseException:
                 self._is_certain = False
                 raise
@@ -58,16 +69,19 @@ class SnapshotMonitor(ServiceBase):
         if self._config is None or self._states is None:
             return None
         places = [self._place_answer(state, self._config.overdue_after) for state in self._states]
-        return SnapshotStatus(places=places, sentence=describe_places(places))
+        loss = self.notes.checkpoint.loss if self.notes.checkpoint else None
+        answer = None if loss is None else SnapshotLoss(sentence=loss.sentence, kept=loss.kept)
+        return SnapshotStatus(places=places, sentence=describe_concerns(places, answer) or describe_places(places), loss=answer)
 
     @property
     def states(self) -> list[PlaceState]:
         return self._states or []
 
-    def overdue_places(self) -> dict[str, str | None]:
-        """For each place, a sentence if it is overdue."""
-        status = self.status
-        return {place.name: describe_overdue([place]) for place in (status.places if status else ())}
+    def alert_facts(self) -> SnapshotAlertFacts:
+        if (status := self.status) is None:
+            return SnapshotAlertFacts()
+        places = tuple((place.name, describe_overdue([place])) for place in status.places)
+        return SnapshotAlertFacts(places, describe_loss(status.loss) if status.loss else None, is_known=True)
 
     def _place_answer(self, state: PlaceState, limit: float) -> SnapshotPlace:
         now = self.to_database_time(self._node.clock.monotonic())

@@ -1,15 +1,17 @@
 """On a standby, receives the parts of a snapshot from the master, and saves it like the master saves its own copy."""
 
+import math
+import time
 from collections.abc import Callable
 from contextlib import ExitStack
 from typing import IO, TypeVar
 
 from ssod.common.executor import BlockingExecutor, disk_timeout_error
 from ssod.config import Config
-from ssod.core.snapshots import Retention, SnapshotName
+from ssod.core.snapshots import Retention, SnapshotName, find_snapshots, is_reading_due
 from ssod.errors import SnapshotFailed
 from ssod.snapshots.directory import OwnDirectory
-from ssod.snapshots.places import describe_error, save_copy
+from ssod.snapshots.places import check_copy, describe_error, save_copy
 from ssod.snapshots.targets import own_directory, own_retention
 
 # The time limit for a part. With the last one, the whole file is written to the disk and read back (seconds).
@@ -24,9 +26,20 @@ class SnapshotReceiver:
         self._thread = BlockingExecutor(1, DISK_TIMEOUT, disk_timeout_error)
         self._cleanup = ExitStack()
         self._receiving: tuple[SnapshotName, IO[bytes]] | None = None
+        self._last_read: tuple[SnapshotName, float] | None = None
 
     async def list_files(self) -> dict[str, int]:
-        return dict(await self._call(self._directory.list_files))
+        """The master asks regularly, and sends a missing snapshot again. So this removes one that has become damaged."""
+        return dict(await self._call(self._list_files))
+
+    def _list_files(self) -> list[tuple[str, int]]:
+        if self._last_read is None:  # ssod has started since it got the last snapshot
+            newest = max(find_snapshots(self._directory.list_files()), default=None)
+            self._last_read = newest and (newest, -math.inf)
+        if self._last_read is not None and is_reading_due(self._last_read[0].size, time.monotonic() - self._last_read[1]):
+            self._last_read = self._last_read[0], time.monotonic()
+            check_copy(self._directory, self._last_read[0], reads=True, deletes=True)
+        return self._directory.list_files()
 
     async def store_part(self, name: SnapshotName, sha256: str, offset: int, content: bytes) -> bool:
         """Returns whether the snapshot is complete, and was read back. Raises SnapshotFailed."""
@@ -52,8 +65,9 @@ class SnapshotReceiver:
             raise
         self._discard()
         with self._directory.open(str(name)) as file:  # it is in its place already, so this only verifies it
-            if problem := save_copy(self._directory, file, name, sha256, self._retention):
+            if problem := save_copy(self._directory, file, name, sha256, self._retention).retention_problem:
                 self._warn(f"old snapshots cannot be removed: {problem}")
+        self._last_read = name, time.monotonic()
         return True
 
     def _find_draft(self, name: SnapshotName, offset: int) -> IO[bytes]:

@@ -1,6 +1,6 @@
 """Stores what each place has saved, so that all servers can show it, and a new master can carry on."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Annotated, NamedTuple
 
@@ -8,10 +8,12 @@ import msgspec
 from sqlalchemy import delete, func, insert, select
 
 from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.core.snapshot_loss import Checkpoint
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment, require_master_of_epoch
+from ssod.db.snapshot_notes import NOTE_KIND, Notes, parse_notes, put_checkpoint, put_mark, remove_marks
 from ssod.schemas.snapshots import PlaceKind
 
 MICROSECONDS = 1_000_000
@@ -29,13 +31,21 @@ class PlaceState(NamedTuple):
     error: str | None = None
 
 
+class StoredStates(NamedTuple):
+    """`now` is the database's time."""
+
+    places: list[PlaceState]
+    notes: Notes
+    now: int
+    has_master: bool
+
+
 def earliest(*times: int | None) -> int | None:
     return min((each for each in times if each is not None), default=None)
 
 
 class SnapshotRepository(Repository):
-    def read(self) -> tuple[list[PlaceState], int, bool]:
-        """The places, the database's time, and whether a master is active."""
+    def read(self) -> StoredStates:
         place = t.snapshot_place
         # The history shows a change before the master notes it.
         first_change = select(func.min(t.history.c.at)).where(t.history.c.at >= place.c.taken_at).scalar_subquery()
@@ -45,17 +55,35 @@ class SnapshotRepository(Repository):
             now = read_database_microseconds(connection)
         states = []
         for *columns, changed_at in rows:
-            with suppress(msgspec.ValidationError):  # no master has written this row
+            with suppress(msgspec.ValidationError):  # it is a note, or no master has written it
                 state = msgspec.convert(columns, PlaceState)
                 # A change from the future was made before the database's clock was set back.
                 is_past = isinstance(changed_at, int) and changed_at <= now
                 states.append(state._replace(unsaved_since=earliest(state.unsaved_since, changed_at if is_past else None)))
         has_master = confirmed_at is not None and abs(now / MICROSECONDS - confirmed_at) <= MASTER_LEASE_SECONDS
-        return sorted(states, key=lambda state: (state.kind != "server", state.name)), now, has_master
+        notes = parse_notes((row.name, row.kind, row.snapshot, row.error) for row in rows)
+        return StoredStates(sorted(states, key=lambda state: (state.kind != "server", state.name)), notes, now, has_master)
+
+    def count_rows(self) -> dict[str, int]:
+        """The number of rows in the tables with entries and values."""
+        tables = (t.application, t.config, t.config_value, t.mapping, t.mapping_value)
+        (counts,) = self._database.fetch_all(select(*(select(func.count()).select_from(each).scalar_subquery() for each in tables)))
+        return {str(table.name): count for table, count in zip(tables, counts, strict=True)}
+
+    def store_checkpoint(self, server: str, epoch: int, checkpoint: Checkpoint, seen_marks: Mapping[str, str]) -> None:
+        """Raises StaleEpoch."""
+        with self._database.transaction() as connection:
+            require_master_of_epoch(read_environment(connection), server, epoch)
+            put_checkpoint(connection, checkpoint)
+            remove_marks(connection, seen_marks)
+
+    def mark_as_repaired(self) -> None:
+        with self._database.transaction() as connection:
+            put_mark(connection, "repaired")
 
     def replace(self, server: str, epoch: int, states: Iterable[PlaceState]) -> None:
         """Raises StaleEpoch."""
         with self._database.transaction() as connection:
             require_master_of_epoch(read_environment(connection), server, epoch)
-            connection.execute(delete(t.snapshot_place))
+            connection.execute(delete(t.snapshot_place).where(t.snapshot_place.c.kind != NOTE_KIND))
             connection.execute(insert(t.snapshot_place), [state._asdict() for state in states])

@@ -40,6 +40,16 @@ class SnapshotRoutes(ServiceBase, RouteGroup):
     async def create(self, request: Request) -> schemas.SnapshotCreated:
         return await self._service.create(request.call)
 
+    @route(
+        "POST",
+        "/v1/snapshots/release",
+        "Accept that values have vanished, and let the kept snapshot expire",
+        "manage secret",
+        problems=_CREATE_PROBLEMS,
+    )
+    async def release(self, request: Request) -> schemas.SnapshotReleased:
+        return await self._service.release(request.call)
+
     @route("GET", "/v1/snapshots", "The snapshots in each place", "manage secret", problems=_MASTER_PROBLEMS)
     async def list_snapshots(self, request: Request) -> schemas.SnapshotListing:
         return await self._service.list_snapshots(request.call)

@@ -13,7 +13,7 @@ from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, Sna
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.schemas.base import format_timestamp
-from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotStatus
+from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotReleased, SnapshotStatus
 from ssod.snapshots.copier import describe_failure
 from ssod.snapshots.find import find_in_sources
 from ssod.snapshots.jobs import Find, ListFiles, Standby, Storage
@@ -118,16 +118,38 @@ class SnapshotService(ServiceBase):
     async def create(self, call: Call) -> SnapshotCreated:
         """Make a snapshot now, and wait until each place has it or has failed. Slow copies continue after the answer."""
         self._authorizer.authorize(call, "manage secret", audit=("request snapshot", ""))
+        return await self._make_and_copy(await self._require_scheduler())
+
+    async def release(self, call: Call) -> SnapshotReleased:
+        """Accept that values have vanished. The places learn of this from a new snapshot."""
+        self._authorizer.authorize(call, "manage secret", audit=("release snapshot", ""))
+        scheduler = await self._require_scheduler()
+        if (loss := (await self.read_status()).loss) is None:
+            return SnapshotReleased(changed=False)
+        await self._make_and_copy(scheduler, accepts_loss=True)
+        return SnapshotReleased(changed=True, released=loss.kept)
+
+    async def accept_restore(self) -> None:
+        """After a repair or a promotion by a person, a database that has gone back in time no longer counts as a loss."""
+        if self._config.snapshots is not None:
+            await self._executor(self._repository.mark_as_repaired)
+            if self._scheduler is not None:
+                self._scheduler.note_change(is_urgent=True)
+
+    async def _require_scheduler(self) -> SnapshotScheduler:
         self._require_settings()
         self._node.require_master()
         await self._node_sync.sync_and_wait()
         await self._step()
-        if (scheduler := self._scheduler) is None:
+        if self._scheduler is None:
             raise NoMasterSecret("there is no master secret yet", next_step="run site.yml")
+        return self._scheduler
+
+    async def _make_and_copy(self, scheduler: SnapshotScheduler, *, accepts_loss: bool = False) -> SnapshotCreated:
         made = None
         with suppress(TimeoutError):
             async with asyncio.timeout(CREATE_TIMEOUT):
-                made = await scheduler.make_now()
+                made = await scheduler.make_now(accepts_loss=accepts_loss)
                 while scheduler is self._scheduler and not scheduler.has_finished_copies(made):
                     await asyncio.sleep(WAITING_STEP_INTERVAL)
                     await self._step()
@@ -135,7 +157,8 @@ class SnapshotService(ServiceBase):
             raise SnapshotFailed(
                 f"the snapshot takes more than {CREATE_TIMEOUT:.0f} s", next_step="follow `ssoctl snapshot status`"
             )
-        return SnapshotCreated(snapshot=made.name, places=(await self.read_status()).places)
+        status, missing_in = await self.read_status(), scheduler.find_places_without(made)
+        return SnapshotCreated(snapshot=made.name, places=status.places, missing_in=missing_in, loss=status.loss)
 
     async def list_snapshots(self, call: Call) -> SnapshotListing:
         self._authorizer.authorize(call, "manage secret", audit="never")

@@ -19,6 +19,7 @@ from ssod.db.database import describe_database_error
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import read_environment
 from ssod.db.migrations import upgrade_in_transaction
+from ssod.db.snapshot_notes import put_checkpoint, put_mark
 from ssod.errors import (
     MSGSPEC_DECODE_ERRORS,
     BackupDamaged,
@@ -75,6 +76,8 @@ def _unpack(file: Path, opener: BackupDecryptionKey, directory: Path) -> Manifes
                 loader = _Loader(connection)
                 read_content(stream, about, identity, loader.load)
                 start, keyring, key_ids = loader.finish()
+                put_checkpoint(connection, about.checkpoint(file.name))
+                put_mark(connection, "restored")
         except WrongPassphrase as error:
             whose = f"{error.detail}, and belongs to environment {about.environment} ({about.environment_id})"
             raise WrongPassphrase(whose, next_step=f"use what opened this environment's backups at {about.taken_at}") from None

@@ -20,7 +20,7 @@ from ssod.snapshots.directory import Directory, OwnDirectory
 from ssod.snapshots.fetch import fetch_snapshot
 from ssod.snapshots.find import find_in_sources
 from ssod.snapshots.key import create_key
-from ssod.snapshots.places import Place, describe_error, save_copy
+from ssod.snapshots.places import Place, SavedCopy, check_copy, describe_error, save_copy
 from ssod.snapshots.rclone import RclonePlace
 from ssod.snapshots.standby import StandbyClient
 from ssod.system.memory import protect_memory
@@ -36,15 +36,24 @@ def _open_place(storage: jobs.Storage) -> Place:
 
 
 def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copied:
-    name, path, problem = parse_snapshot_name(snapshot.name), Path(snapshot.directory, snapshot.name), None
-    if name is None or not path.exists():
+    name, path, saved = parse_snapshot_name(snapshot.name), Path(snapshot.directory, snapshot.name), SavedCopy(0, None)
+    if name is None or not path.exists() or path.stat().st_size != name.size:
         return jobs.Copied(is_gone=True)
     with path.open("rb") as source:
         if isinstance(target, jobs.Standby):
             StandbyClient(target).send_snapshot(source, name, snapshot.sha256)
         else:
-            problem = save_copy(_open_place(target), source, name, snapshot.sha256, target.retention)
-    return jobs.Copied(sum(os.times()[:4]), problem)
+            saved = save_copy(_open_place(target), source, name, snapshot.sha256, target.retention)
+    return jobs.Copied(sum(os.times()[:4]), saved.retention_problem, highest_counter=saved.highest_counter)
+
+
+def _check(job: jobs.Check) -> jobs.CopyState:
+    name, target = parse_snapshot_name(job.name), job.target
+    if name is None:
+        return "missing"
+    if isinstance(target, jobs.Standby):
+        return "saved" if (job.name, name.size) in StandbyClient(target).list_files() else "missing"
+    return check_copy(_open_place(target), name, reads=job.reads, deletes=target.retention is not None)
 
 
 def run_job(job: jobs.Job) -> object:  # noqa: PLR0911  one for each job
@@ -56,6 +65,8 @@ def run_job(job: jobs.Job) -> object:  # noqa: PLR0911  one for each job
             return make_snapshot(job)
         case jobs.Copy():
             return _copy(job.snapshot, job.target)
+        case jobs.Check():
+            return _check(job)
         case jobs.ListFiles(target):
             return (StandbyClient(target) if isinstance(target, jobs.Standby) else _open_place(target)).list_files()
         case jobs.CreateKey():
@@ -78,7 +89,7 @@ def main() -> None:
     protect_memory()
     os.umask(0o077)
     job = msgspec.json.decode(sys.stdin.buffer.read(), type=jobs.Job)
-    if isinstance(job, jobs.Make | jobs.Copy):
+    if isinstance(job, jobs.Make | jobs.Copy | jobs.Check):
         with suppress(OSError):  # if the priority cannot be changed, continue with the present one
             os.nice(NICENESS)
     try:

@@ -1,10 +1,13 @@
-"""Makes a snapshot: reads all tables in one transaction, writes the file, and decrypts it again before it gets its name."""
+"""Makes a snapshot: reads all tables in one transaction, writes the file, and verifies it before it gets its name."""
 
 import errno
+import sqlite3
 import time
 from collections.abc import Iterator
+from contextlib import closing, suppress
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import IO
 
 import msgspec
 import pyrage
@@ -12,7 +15,8 @@ from sqlalchemy import Connection
 
 from ssod import __version__
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.snapshots import SnapshotName, series_name
+from ssod.core.snapshot_loss import Checkpoint, choose_checkpoint, judge_census
+from ssod.core.snapshots import Order, SnapshotName, next_counter, series_name
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
 from ssod.db.copy import TABLES_IN_COPY_ORDER, read_in_batches
@@ -20,19 +24,22 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import read_environment
 from ssod.db.schema_version import read_stored_schema_version
+from ssod.db.snapshot_notes import read_notes
 from ssod.errors import SnapshotFailed
 from ssod.schemas.base import format_timestamp
+from ssod.snapshots.census import take_census
 from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
 from ssod.snapshots.directory import OwnDirectory
 from ssod.snapshots.file import About, SnapshotFileWriter, check_snapshot
-from ssod.snapshots.jobs import Made, Make
+from ssod.snapshots.jobs import Made, Make, Unfit
 from ssod.snapshots.key import SnapshotKey, parse_recipients, read_key_file
+from ssod.snapshots.row_check import RowCheck, UnfitRow
 
 # If the disk is full, a snapshot up to this size is written to memory, so that the other places still get it.
 MAX_BYTES_IN_MEMORY = 64 << 20
 
 
-def make_snapshot(job: Make) -> Made:
+def make_snapshot(job: Make) -> Made | Unfit:
     """Raises SnapshotFailed, DatabaseUnavailable."""
     key = read_key_file(Path(job.key_file))
     database = Database(create_database_engine(job.database.url, job.database.password_file))
@@ -45,7 +52,7 @@ def make_snapshot(job: Make) -> Made:
         except OSError:
             raise SnapshotFailed(f"{job.directory}: {error.strerror}") from None
     for name, _ in spare.list_files():
-        if name != made.name:
+        if isinstance(made, Made) and name != made.name:
             spare.delete(name)
     return made
 
@@ -64,18 +71,25 @@ class _Spare(OwnDirectory):
             raise OSError(errno.EFBIG, "the snapshot is too large for the memory")
 
 
-def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory) -> Made:
+def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory) -> Made | Unfit:
     keyring = Keyring.from_document(job.keyring)
     series = series_name(job.environment, keyring.environment)
     # Only the recipients can decrypt the file, but it must be tested. So add a recipient whose key ends with this process.
     test_identity = pyrage.x25519.Identity.generate()
     recipients = [*parse_recipients(key.recipients), test_identity.to_public()]
+    rows: dict[str, int] = {}
     with directory.draft(series) as draft:
         with database.consistent_read() as connection:
             # The transaction's first query fixes what it sees, so read both clocks before that.
             began, taken_at = time.monotonic(), read_database_microseconds(connection)
             moment = datetime.fromtimestamp(taken_at // 1_000_000, UTC)
-            current = _check_database(connection, keyring).hex()
+            current, notes = _check_database(connection, keyring).hex(), read_notes(connection)
+            previous, highest_counter = _find_previous(job, series, notes.checkpoint)
+            census, loss = take_census(connection), None
+            if not job.accepts_loss:
+                census, loss = judge_census(
+                    census, format_timestamp(moment), previous=previous, stored=notes.checkpoint, marks=notes.marks
+                )
             about = About(
                 job.environment,
                 keyring.environment,
@@ -85,18 +99,49 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
                 t.REVISION,
                 current,
                 key.identity,
+                next_counter(highest_counter, moment),
+                census,
+                loss,
+                job.expiry_paused,
             )
             file = SnapshotFileWriter(draft, about, directory.check_room)
             start = Start(about, job.rights_checked, key.recipients, msgspec.Raw(job.keyring))
-            write_content(_read_lines(connection, start), recipients, file.write)
+            write_content(_read_lines(connection, start, rows), recipients, file.write)
         header = file.finish()
-        with directory.open(Path(draft.name).name) as written:
-            check_snapshot(written)
-            written.seek(header.content_offset)
-            read_content(written, about, test_identity, lambda _: None)
+        try:
+            with directory.open(Path(draft.name).name) as written:
+                _verify(written, test_identity)
+        except UnfitRow as error:
+            noted = msgspec.structs.replace(previous, census=census, loss=loss) if previous and loss else None
+            return Unfit(error.problem, error.key, noted)
         name = SnapshotName(moment, series, header.size)
         directory.publish(draft, name)
-    return Made(str(directory.path), str(name), header.sha256, taken_at, began)
+    return Made(str(directory.path), str(name), header.sha256, taken_at, began, about.checkpoint(str(name)), notes.marks, rows)
+
+
+def _find_previous(job: Make, series: str, stored: Checkpoint | None) -> tuple[Checkpoint | None, int]:
+    """The newest checkpoint, and the highest counter. The database may have lost its own, and a new master remembers none."""
+    order: dict[SnapshotName, Order] = {}
+    candidates = [job.previous, stored]
+    with suppress(OSError):  # the snapshot then goes to the spare directory
+        order, abouts = OwnDirectory(Path(job.directory)).read_series(series)
+        candidates += [about.checkpoint(str(name)) for name, about in abouts.items()]
+    counters = [job.highest_counter, *(each.counter for each in order.values()), *(each.counter for each in candidates if each)]
+    return choose_checkpoint(candidates), max(counters)
+
+
+def _verify(file: IO[bytes], identity: object) -> None:
+    """Raises BackupDamaged, UnfitRow, SnapshotFailed."""
+    header = check_snapshot(file)
+    file.seek(header.content_offset)
+    try:
+        with closing(RowCheck()) as check:
+            read_content(file, header.about, identity, check.add)
+            check.finish()
+    except sqlite3.Error as error:
+        raise SnapshotFailed(
+            f"its rows cannot be checked in a temporary file: {error}", next_step="free space in /var/tmp"
+        ) from None
 
 
 def _check_database(connection: Connection, keyring: Keyring) -> bytes:
@@ -113,9 +158,9 @@ def _check_database(connection: Connection, keyring: Keyring) -> bytes:
     return environment.current_key_id
 
 
-def _read_lines(connection: Connection, start: Start) -> Iterator[Line]:
+def _read_lines(connection: Connection, start: Start, counts: dict[str, int]) -> Iterator[Line]:
+    """This fills `counts`."""
     yield start
-    counts: dict[str, int] = {}
     for table in TABLES_IN_COPY_ORDER:
         name, columns = str(table.name), list(map(str, table.columns.keys()))
         for rows in read_in_batches(connection, table):

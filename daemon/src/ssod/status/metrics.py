@@ -185,6 +185,8 @@ class _SnapshotMetricsCollector(Collector):
             failing.add_metric([place.name], place.error is not None)
             taken.add_metric([place.name], datetime.fromisoformat(place.taken_at).timestamp() if place.taken_at else 0)
         yield from families
+        vanished = "Whether values have vanished from the SSO database without ssod, and nobody has accepted that."
+        yield GaugeMetricFamily("ssod_values_vanished", vanished, value=status.loss is not None)
 
 
 class Metrics:

@@ -10,7 +10,7 @@ from ssod.failover.pauses import TakeoverService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
-from ssod.schemas.snapshots import describe_overdue
+from ssod.schemas.snapshots import describe_concerns
 from ssod.schemas.status import describe_way_back
 from ssod.status.assets import STATUS_PAGE_HEADERS, STATUS_PAGE_HTML
 from ssod.status.page import LastKnownEnvironment, StatusPage
@@ -44,8 +44,8 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
             for each in status.standbys or []
             if not each.fit and each.name in attached
         ]
-        overdue = describe_overdue(status.snapshots.places) if status.snapshots is not None else None
-        concerns = unfit + ([overdue] if overdue else [])
+        snapshots = describe_concerns(status.snapshots.places, status.snapshots.loss) if status.snapshots is not None else None
+        concerns = unfit + [each for each in (snapshots, status.database.collation_problem) if each]
         if not status.database.reachable:
             concerns.append(f"if the SSO database is lost, {describe_way_back(status.database)}")
         return schemas.Page(

@@ -9,6 +9,7 @@ from ssod import __version__
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
+from ssod.db.collation import find_collation_problem
 from ssod.db.records import Environment
 from ssod.db.schema_version import find_schema_incompatibility
 from ssod.errors import DatabaseUnavailable
@@ -54,6 +55,7 @@ class StatusReporter(ServiceBase):
         self._audit = context.audit
         self._database = context.database
         self._server_states = ServerStates(context.node, context.ha.followers)
+        self._collation_problem: str | None = None
         self._started_at = context.node.clock.monotonic()
 
     async def sync_and_build_status(self) -> schemas.Status:
@@ -62,7 +64,11 @@ class StatusReporter(ServiceBase):
         if self._node.view.environment is None:  # do not wait a second time for a database that does not answer
             return await self.build_status()
         schema_fits, *_ = await asyncio.gather(
-            self._check_schema(), self._refresh_takeovers(), self._rights.check_if_due(), self._snapshots.try_refresh()
+            self._check_schema(),
+            self._refresh_takeovers(),
+            self._rights.check_if_due(),
+            self._snapshots.try_refresh(),
+            self._check_collation(),
         )
         return await self.build_status(schema_fits)
 
@@ -72,6 +78,11 @@ class StatusReporter(ServiceBase):
             async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
                 return find_schema_incompatibility(await self._executor(self._database.read_schema_version)) is None
         return None
+
+    async def _check_collation(self) -> None:
+        with suppress(DatabaseUnavailable, TimeoutError):
+            async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
+                self._collation_problem = await self._executor(find_collation_problem, self._database)
 
     async def build_status(self, schema_fits: bool | None = None) -> schemas.Status:
         await self._audit.check_writable()
@@ -113,6 +124,7 @@ class StatusReporter(ServiceBase):
                 detail=state.database_error,
                 schema_fits=schema_fits,
                 newest_snapshot=newest_snapshot,
+                collation_problem=self._collation_problem,
             ),
             environment=environment and self.environment_answer(environment),
             servers=self.server_answers() if environment else None,

@@ -43,6 +43,7 @@ SERIES = {
         'ssod_snapshot_overdue{environment="%s",server="s1",place="p"}': ("0", "1"),
         'ssod_snapshot_unsaved_seconds{environment="%s",server="s1",place="p"}': ("0", "1000"),
     },
+    "SsoValuesVanished": {'ssod_values_vanished{environment="%s",server="s1"}': ("0", "1")},
     "SsoRolledBack": {
         'ssod_database_losses{environment="%s",server="m1"}': ("0", "1"),
         'ssod_secrets_missing{environment="%s",server="m1"}': ("0", "0"),

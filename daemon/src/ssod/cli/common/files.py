@@ -13,6 +13,7 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.output import warn
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, format_byte_size
 from ssod.core.text import NotText, decode_file, single_line
+from ssod.system.disk import sync_name
 
 STDIN_PATH = Path("-")
 
@@ -106,15 +107,7 @@ def temporary_path(target: Path) -> Path:
 def move_into_place(path: Path, target: Path) -> None:
     """Give a prepared file its final name in one step, and write the new name to the disk."""
     os.replace(path, target)
-    fsync_path(target.parent)
-
-
-def fsync_path(path: Path) -> None:
-    descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+    sync_name(target)
 
 
 def read_back_from_disk(path: Path) -> bytes:

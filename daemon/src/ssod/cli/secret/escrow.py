@@ -13,9 +13,10 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import fsync_path, read_back_from_disk, require_unused_path, temporary_path, write_private_file
+from ssod.cli.common.files import read_back_from_disk, require_unused_path, temporary_path, write_private_file
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
+from ssod.system.disk import sync_name, sync_path
 
 ESCROW_FORMAT_ID = "holdfast escrow 1"
 ESCROW_MANIFEST_FILE = "escrow.json"
@@ -70,9 +71,9 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
             write_private_file(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
         _verify_shares([draft / f"{name}.age" for name in recipients], threshold, test_identity, secret)
         write_private_file(draft / ESCROW_MANIFEST_FILE, raw)
-        fsync_path(draft)
+        sync_path(draft)
         os.rename(draft, directory)
-        fsync_path(directory.parent)
+        sync_name(directory)
     except OSError as error:
         raise UsageError(
             f"cannot make {directory}: {error.strerror}", next_step="nothing was left behind; try another directory"

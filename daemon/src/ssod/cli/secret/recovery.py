@@ -13,7 +13,7 @@ import msgspec
 import typer
 
 from ssod.cli.common.errors import CliError, UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, move_into_place, read_file_or_stdin, temporary_path
+from ssod.cli.common.files import check_output_path, move_into_place, read_file_or_stdin, temporary_path
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json, print_table
@@ -25,6 +25,7 @@ from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile,
 from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
+from ssod.system.disk import sync_path
 
 if TYPE_CHECKING:
     from ssod.core.ha.ledger import Ledger
@@ -123,7 +124,7 @@ def dump(
     try:
         new.touch(mode=0o600, exist_ok=False)
         copy_sqlite(Path(url.removeprefix(SQLITE_URL_PREFIX)), new)
-        fsync_path(new)
+        sync_path(new)
         move_into_place(new, output)
     except OSError as error:
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="check the disk") from None

@@ -18,7 +18,7 @@ from ssod.cli.server.status_tables import (
     stale_reports_warning,
     unchecked_rights_warning,
 )
-from ssod.schemas.snapshots import describe_overdue
+from ssod.schemas.snapshots import describe_loss, describe_overdue
 from ssod.schemas.status import Environment, Status, ThisServer, describe_way_back
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
@@ -77,6 +77,10 @@ def find_health_problems(status: Status, certificate_days: int, now: datetime) -
     if status.environment is None:
         return
     yield from _environment_health_findings(status, status.environment)
+    if status.snapshots is not None and status.snapshots.loss is not None:
+        yield HealthFinding(Health.WARNING, f"{describe_loss(status.snapshots.loss)}: see docs/runbooks/values-vanished.md")
+    if status.database.collation_problem:
+        yield HealthFinding(Health.WARNING, status.database.collation_problem)
     if status.snapshots is not None and any(place.overdue for place in status.snapshots.places):
         yield HealthFinding(Health.WARNING, f"{describe_overdue(status.snapshots.places)}: see `ssoctl snapshot status`")
     if status.server.mastership == "active":

@@ -15,11 +15,12 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.errors import NotAllowed, UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, move_into_place, read_single_line_file, temporary_path
+from ssod.cli.common.files import check_output_path, move_into_place, read_single_line_file, temporary_path
 from ssod.cli.common.options import path_option
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
+from ssod.system.disk import sync_name, sync_path
 
 app = typer.Typer(no_args_is_help=True, help="Create the key that seals this host's keyring.")
 
@@ -134,7 +135,7 @@ def _write_systemd_credential(
 def _install_credential_file(temporary: Path, output: Path, move: Callable[[Path, Path], None]) -> None:
     try:
         os.chmod(temporary, 0o600)
-        fsync_path(temporary)
+        sync_path(temporary)
         move(temporary, output)
     except FileExistsError:
         raise _sealing_key_exists_error(output) from None
@@ -145,7 +146,7 @@ def _install_credential_file(temporary: Path, output: Path, move: Callable[[Path
 def _link_without_replacing(temporary: Path, output: Path) -> None:
     """Use a link and not a rename, so that a key that appeared in the meantime is not replaced: a sealed copy may need it."""
     os.link(temporary, output)
-    fsync_path(output.parent)
+    sync_name(output)
 
 
 def _sealing_key_exists_error(output: Path) -> UsageError:

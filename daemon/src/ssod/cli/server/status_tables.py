@@ -11,7 +11,7 @@ from ssod.cli.common.tables import build_table, format_key_id, format_number, fo
 from ssod.core.ha import staleness
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
-from ssod.schemas.snapshots import describe_place
+from ssod.schemas.snapshots import describe_loss, describe_place
 from ssod.schemas.status import Environment, Sealing, Status, ThisServer, describe_way_back
 
 if TYPE_CHECKING:
@@ -37,6 +37,7 @@ def status_table(status: Status) -> Table:
     ]
     if not database.reachable:
         rows.append(("if it is lost", describe_way_back(database)))
+    rows += [("SORT ORDER CHANGED", database.collation_problem)] if database.collation_problem else []
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     if status.rollback is not None:
         rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
@@ -54,6 +55,8 @@ def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:
     rows = [
         ("SNAPSHOT OVERDUE" if each.overdue else "snapshot", f"{each.name}: {describe_place(each)}") for each in snapshots.places
     ]
+    if snapshots.loss is not None:
+        rows.insert(0, ("VALUES VANISHED", f"{describe_loss(snapshots.loss)}: see docs/runbooks/values-vanished.md"))
     return [*rows] or [("snapshots", snapshots.sentence)]
 
 

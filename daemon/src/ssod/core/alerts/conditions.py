@@ -26,6 +26,7 @@ from ssod.core.alerts.kinds import (
     ALERT_SNAPSHOTS_OVERDUE,
     ALERT_TAKEOVERS_PAUSED,
     ALERT_TAKEOVERS_STOPPED,
+    ALERT_VALUES_VANISHED,
     AlertCondition,
     AlertThresholds,
     SentAlert,
@@ -37,13 +38,20 @@ from ssod.core.ha.takeover import StandbyReport, TakeoverSummary
 REASON_NO_SEALED_COPY = "it has not said that it holds a sealed copy of the current keyring"
 
 
+class SnapshotAlertFacts(NamedTuple):
+    """`places` has the name of each place, and a sentence if it is overdue. `loss` says which values have vanished."""
+
+    places: tuple[tuple[str, str | None], ...] = ()
+    loss: str | None = None
+    is_known: bool = False
+
+
 class LocalAlertFacts(NamedTuple):
     """What a server knows about itself. `is_master`: the server acts as the master. `lacks_keyring`: the environment has a keyring,
     but this server does not. `is_unaudited`: the server cannot write its audit log.
 
     `certificate_days` says in how many days the server's certificate expires. If a CA above it expires earlier, the days
     are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost.
-    `snapshot_places` has the name of each place, and a sentence if it is overdue.
     """
 
     server: str
@@ -56,7 +64,7 @@ class LocalAlertFacts(NamedTuple):
     expiring_ca: str | None = None
     takeovers: TakeoverSummary = TakeoverSummary()
     rollback: str | None = None
-    snapshot_places: tuple[tuple[str, str | None], ...] = ()
+    snapshots: SnapshotAlertFacts = SnapshotAlertFacts()
     renewal_problem: str | None = None
 
 
@@ -119,7 +127,8 @@ def evaluate_alert_conditions(
             conditions += _takeover_alert_conditions(local.takeovers, view.servers)
             problems = [
                 (ALERT_ROLLED_BACK, "", local.rollback),
-                *((ALERT_SNAPSHOTS_OVERDUE, *each) for each in local.snapshot_places),
+                *((ALERT_SNAPSHOTS_OVERDUE, *each) for each in local.snapshots.places),
+                *([(ALERT_VALUES_VANISHED, "", local.snapshots.loss)] if local.snapshots.is_known else []),
             ]
             conditions += [
                 AlertCondition(event, subject, problem is not None, detail=f"{problem}." if problem else "")
@@ -191,7 +200,7 @@ def _environment_alert_conditions(
     if view.created_at is not None:
         old = (now - view.created_at).total_seconds() > thresholds.secret_days * 86400
         yield AlertCondition(ALERT_SECRET_OLD, "", old, value=str(thresholds.secret_days))
-    subjects = {"", *(each.name for each in servers), *dict(local.snapshot_places)}
+    subjects = {"", *(each.name for each in servers), *dict(local.snapshots.places)}
     for sent in view.sent:
         # End the events of a removed server or place here. Do not end events that only a newer version of ssod knows.
         if sent.subject not in subjects and sent.event in ALERT_KINDS:

@@ -38,6 +38,7 @@ ALERT_DATABASE_UNREACHABLE = "SsoDatabaseUnreachable"
 ALERT_NO_STANDBY = "SsoNoPromotableStandby"
 ALERT_NOT_BACKED_UP = "SsoNotBackedUp"
 ALERT_SNAPSHOTS_OVERDUE = "SsoSnapshotsOverdue"
+ALERT_VALUES_VANISHED = "SsoValuesVanished"
 ALERT_KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
 ALERT_ROLLED_BACK = "SsoRolledBack"
 ALERT_ROWS_REJECTED = "SsoRowsRejected"
@@ -113,6 +114,13 @@ ALERT_KINDS = {
         "snapshots of {environment} are overdue in {place}",
         "A recovery from that place would lose changes. `ssoctl snapshot status` says since when, and why.",
         "snapshots-overdue",
+    ),
+    ALERT_VALUES_VANISHED: AlertKind(
+        AlertSeverity.CRITICAL,
+        10,
+        "values have vanished from the SSO database of {environment}",
+        "The last snapshot from before is kept. `ssoctl snapshot status` names it, and says what is missing.",
+        "values-vanished",
     ),
     ALERT_KEY_IDS_DIFFER: AlertKind(
         AlertSeverity.CRITICAL,

@@ -6,7 +6,7 @@ cannot make a forged row valid.
 
 import hashlib
 
-from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.envelope import MIN_ENVELOPE_BYTES, CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.rights import RowId, Signature
 
@@ -15,6 +15,11 @@ _TIME_BYTES, _CONTENT_HASH_BYTES, _VALUE_HASH_BYTES = 8, 32, 16
 
 def hash_value(field: str, plaintext: bytes) -> bytes:
     return hashlib.sha256(b"%s\0%s" % (field.encode(), plaintext)).digest()[:_VALUE_HASH_BYTES]
+
+
+def count_signed_values(sealed_bytes: int) -> int:
+    """How many values a signature of this length covers."""
+    return max(0, sealed_bytes - MIN_ENVELOPE_BYTES - _TIME_BYTES - _CONTENT_HASH_BYTES) // _VALUE_HASH_BYTES
 
 
 def signature_place(row: RowId) -> CiphertextPlace:
