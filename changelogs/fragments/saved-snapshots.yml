@@ -5,6 +5,7 @@ minor_changes:
     ssod - if values vanish from the database without ``ssod``, the status, the metric ``ssod_values_vanished``, and the alert and event
     ``SsoValuesVanished`` report it. Every place keeps the last snapshot from before, until the values are back or you run ``ssoctl snapshot release``.
   - ssod - the status warns if the version of the database's collation has changed, and names the repair.
+  - database, database_cluster, recovery - a new database gets the collation ``C``, whose sort order no upgrade of the operating system changes.
 bugfixes:
   - ssoctl snapshot fetch, ssoctl snapshot unpack - report success only when the files and their names are on the disk.
   - ssod - a snapshot whose rows could not be restored, for example because a key exists twice, no longer counts as saved or displaces a good one.

@@ -24,9 +24,9 @@
         owner: "{{ _sso_database_role }}"
         encoding: UTF8
         template: template0
-        # PostgreSQL's default locale does not fit a UTF-8 database if PostgreSQL has a different default encoding.
         lc_collate: "{{ _sso_database_locale }}"
         lc_ctype: "{{ _sso_database_locale }}"
+        locale_provider: "{{ 'libc' if _sso_database_locale else '' }}"  # with ICU, lc_collate would not decide the order
         login_port: "{{ sso_database_port }}"
       register: __sso_database
 

@@ -48,7 +48,6 @@ _sso_database_session:
   lock_timeout: "0"
   statement_timeout: "0"
   search_path: public
-# Empty if PostgreSQL's default locale fits a database in UTF-8.
-_sso_database_new_locale: "{{ '' if __sso_database_state.encoding | default('UTF8') in ['UTF8', 'SQL_ASCII'] else 'C.UTF-8' }}"
+# The sort order of C never changes, so no upgrade of the operating system damages an index. It also fits every encoding.
 # The database keeps the locale that it was made with.
-_sso_database_locale: "{{ '' if _sso_database in __sso_database_state.databases | default([]) else _sso_database_new_locale }}"
+_sso_database_locale: "{{ '' if _sso_database in __sso_database_state.databases | default([]) else 'C' }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A recovery makes a database in UTF-8, also in a PostgreSQL whose default locale has another encoding."""
+"""A recovery makes a database in UTF-8 with the collation C, whatever the defaults of PostgreSQL are."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ UTF8 = "CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF
 
 
 @pytest.mark.slow
-def test_the_recovered_database_has_a_locale_that_fits_its_encoding(tmp_path: pathlib.Path) -> None:
+def test_the_recovered_database_has_the_collation_c(tmp_path: pathlib.Path) -> None:
     # Before this, the role database has made an empty database named sso.
-    hosts = {name: {"__sso_database_state": {"cluster": CLUSTER, "encoding": name, "databases": ["postgres", "sso"]}} for name in ("UTF8", "LATIN1")}
+    hosts = {name: {"__sso_database_state": {"cluster": CLUSTER | {"version": name[2:]}, "databases": ["postgres", "sso"]}} for name in ("pg14", "pg15")}
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
     copy = {"ansible.builtin.copy": {"content": "{{ _sso_engines.postgresql.restore }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}
     play = {
@@ -36,5 +36,5 @@ def test_the_recovered_database_has_a_locale_that_fits_its_encoding(tmp_path: pa
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
-    assert f'{UTF8} "' in (tmp_path / "UTF8").read_text()
-    assert f"{UTF8} LOCALE 'C.UTF-8'\"" in (tmp_path / "LATIN1").read_text()
+    assert f"{UTF8} LOCALE 'C'\"" in (tmp_path / "pg14").read_text()
+    assert f"{UTF8} LOCALE 'C' LOCALE_PROVIDER libc\"" in (tmp_path / "pg15").read_text()
