@@ -14,7 +14,7 @@ import os
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles, make_directories, sync_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import (
@@ -61,8 +61,7 @@ class ActionModule(ControlNodeAction):
         now = datetime.datetime.now(datetime.UTC)
         directory = parent / (next_dump_name(now, (each.name for each in parent.glob("*Z"))) + INCOMPLETE_SUFFIX)
         if not self._task.check_mode:
-            for each in (*reversed(directory.parents), directory):
-                each.mkdir(0o700, exist_ok=True)
+            make_directories(str(directory))
         return {"directory": str(directory), "host": choose_dump_host(engine, hosts), "made_at": f"{now:%Y-%m-%dT%H:%M:%SZ}"}
 
     def _keep(self, pair: Pair, files: ControlNodeFiles) -> dict[str, t.Any]:
@@ -72,9 +71,11 @@ class ActionModule(ControlNodeAction):
         final_name = pair.directory.removesuffix(INCOMPLETE_SUFFIX)
         if not self._task.check_mode:
             os.chmod(pair.dump_path, 0o600)
+            sync_path(pair.dump_path)  # Ansible has fetched it, and does not sync
             for suffix in ("", ABOUT_SUFFIX):
                 files.write_private(os.path.join(pair.directory, SECRET_FILE + suffix), files.read(pair.secret["path"] + suffix))
             manifest = json.dumps(pair.manifest(os.path.getsize(pair.dump_path)), indent=4)
             files.write_private(os.path.join(pair.directory, "manifest.json"), f"{manifest}\n".encode())
             os.rename(pair.directory, final_name)
+            sync_path(os.path.dirname(final_name))
         return {"changed": True, "directory": final_name}

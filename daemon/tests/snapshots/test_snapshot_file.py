@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import base64
+import fcntl
 import json
 import os
 import shutil
+import struct
+import subprocess
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from io import BytesIO
@@ -35,6 +38,7 @@ VECTOR = json.loads((Path(__file__).parents[1] / "vectors" / "snapshot-1.json").
 CONTENT, IDENTITY = base64.b64decode(VECTOR["file"]), pyrage.x25519.Identity.from_str(VECTOR["identity"])
 HEADER = check_snapshot(BytesIO(CONTENT))
 ABOUT = HEADER.about
+EXT4_IOC_SHUTDOWN, WITHOUT_LOG_FLUSH = 0x8004587D, 2
 
 
 def read_lines() -> list[Line]:
@@ -249,3 +253,35 @@ def test_any_change_is_refused_by_the_checksum_and_by_the_encryption(file: bytes
     if encrypted != CONTENT[HEADER.content_offset :]:
         with pytest.raises((BackupDamaged, WrongPassphrase)):
             read_content(BytesIO(encrypted), ABOUT, IDENTITY, lambda _: None)
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_fetched_and_unpacked_files_survive_a_power_cut(place: Path) -> None:
+    image, disk = place.parent / "image", place.parent / "disk"
+    disk.mkdir()
+    image.touch()
+    os.truncate(image, 64 << 20)
+    mount = ["/bin/mount", "-o", "loop,commit=600", str(image), str(disk)]
+    subprocess.run(["/sbin/mkfs.ext4", "-q", image], check=True)
+    if subprocess.run(mount, check=False).returncode != 0:
+        pytest.skip("this host has no loop device")
+
+    def cut_power() -> None:
+        descriptor = os.open(disk, os.O_RDONLY)
+        fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_LOG_FLUSH))
+        os.close(descriptor)
+        subprocess.run(["/bin/umount", disk], check=True)
+        subprocess.run(mount, check=True)
+
+    try:
+        fetched = Path(fetch_snapshot(Fetch(str(place / name_of_day(1)), str(disk / "got"), None, None)).file)
+        cut_power()
+        assert fetched.read_bytes() == CONTENT
+        output = unpack(fetched)
+        cut_power()
+        assert (
+            json.loads((output / "manifest.json").read_text())["database"]["bytes"] == (output / "database.sqlite").stat().st_size
+        )
+    finally:
+        subprocess.run(["/bin/umount", disk], check=True)

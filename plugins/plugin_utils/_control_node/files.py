@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import tempfile
 import typing as t
@@ -121,12 +122,33 @@ def _read_file(path: str) -> bytes:
         raise ControlNodeFileError(f"{path} cannot be read: {error.strerror}") from None
 
 
+def sync_path(path: str) -> None:
+    """Write a file's content, or the names in a directory, to the disk. Raises OSError."""
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    except OSError as error:
+        if error.errno != errno.EINVAL:  # some shared folders cannot sync a directory
+            raise
+    finally:
+        os.close(descriptor)
+
+
+def make_directories(path: str) -> None:
+    """Make a private directory and its missing parents, so that they survive a power cut. Raises OSError."""
+    path = os.path.abspath(path)
+    if not os.path.isdir(path):
+        make_directories(os.path.dirname(path))
+        os.makedirs(path, mode=0o700, exist_ok=True)
+        sync_path(os.path.dirname(path))
+
+
 def _write_atomically(path: str, content: bytes, mode: int) -> None:
     """Write a file so that there is always either the complete old one or the complete new one."""
     directory = os.path.dirname(path)
     temporary = None
     try:
-        os.makedirs(directory, mode=0o700, exist_ok=True)
+        make_directories(directory)
         descriptor, temporary = tempfile.mkstemp(prefix=f".{os.path.basename(path)}.", dir=directory)
         with open(descriptor, "wb") as stream:
             stream.write(content)
@@ -135,6 +157,7 @@ def _write_atomically(path: str, content: bytes, mode: int) -> None:
             os.fsync(descriptor)
         os.replace(temporary, path)
         temporary = None
+        sync_path(directory)
     except OSError as error:
         raise ControlNodeFileError(f"{path} cannot be written: {error.strerror}") from None
     finally:

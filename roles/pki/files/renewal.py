@@ -216,7 +216,12 @@ def _staged(destination: Path, content: bytes, mode: int = 0o644, owner: tuple[i
                 os.fchown(descriptor, *owner)
                 os.fchmod(descriptor, mode)
                 os.fsync(descriptor)
-            yield lambda: os.replace(name, destination.name, src_dir_fd=directory, dst_dir_fd=directory)
+
+            def replace() -> None:
+                os.replace(name, destination.name, src_dir_fd=directory, dst_dir_fd=directory)
+                os.fsync(directory)
+
+            yield replace
         finally:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(name, dir_fd=directory)

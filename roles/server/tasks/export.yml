@@ -46,6 +46,14 @@
       delegate_to: localhost
       vars: *control_node
       when: _sso_store_file is ansible.builtin.file
+
+    - name: Write it to the disk of the control node
+      ansible.builtin.command:
+        argv: [sync, -f, "{{ _sso_store_file }}"]
+      delegate_to: localhost
+      vars: *control_node
+      changed_when: false
+      when: _sso_store_file is ansible.builtin.file
   always:
     - name: Remove it from this server
       ansible.builtin.file:

@@ -31,6 +31,16 @@
         dest: "{{ _sso_backup_dir }}/{{ 'escrow-' ~ _sso_shares_name ~ '.json' if item == 'escrow.json' else 'shares-' ~ _sso_shares_name ~ '/' ~ item }}"
         flat: true
       loop: "{{ _sso_backup_shares.holders.keys() | map('regex_replace', '$', '.age') | list + ['escrow.json'] }}"
+
+    - name: Write them to the disk of the control node
+      ansible.builtin.command:
+        argv: [sync, -f, "{{ _sso_backup_dir }}"]
+      delegate_to: localhost
+      vars:
+        ansible_connection: local
+        ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        ansible_become: false
+      changed_when: false
   always:
     - name: Remove them from the host
       ansible.builtin.file:
