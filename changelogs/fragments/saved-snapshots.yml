@@ -14,3 +14,4 @@ bugfixes:
     ssod - refuse a NUL character in a text also with SQLite, because such a database cannot be restored into PostgreSQL. If an entry has one
     already, the master makes no snapshots until you write the entry again. Its journal names the entry.
   - backups, dumps, shares, exports and certificates - sync the files and their directories before reporting success, also on the control node.
+  - ssod - a wrong clock removes no snapshot, and does not change which one is the newest.

@@ -239,3 +239,28 @@ def test_status_warns_of_a_changed_collation_until_its_repair(fleet: FleetFactor
     for statement in re.findall("`(.+?)`", health.stdout):
         postgres.execute(statement, "sorted")
     assert master.ok("GET", "/v1/status")["database"]["collation_problem"] is None
+
+
+@pytest.mark.parametrize("jump", ["+40d", "-40d"])
+def test_wrong_clock_removes_no_snapshot_and_does_not_change_the_newest(fleet: FleetFactory, tmp_path: Path, jump: str) -> None:
+    if (library := next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)) is None:
+        pytest.skip("libfaketime is not installed")
+    (share := tmp_path / "share").mkdir()
+    offset = private_file(tmp_path / "offset", "+0")
+
+    def prepare(server: Server) -> None:
+        server.authority.issue(server.root, server.name, days=3650)
+        server.environment |= {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(offset), "FAKETIME_NO_CACHE": "1"}
+        server.environment |= {"FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "NO_FAKE_STAT": "1"}
+        with_snapshots("keep_last = 1", "keep_daily = 1", place(share))(server)
+
+    master = fleet("m1", prepare=prepare)["m1"]
+    made = [create(master)[0]]
+    for clock in (jump, "+0"):
+        private_file(tmp_path / "next", clock).replace(offset)
+        wait_for(lambda: master.call("POST", "/v1/snapshots", {})[0] == 200, "the master makes snapshots with this clock")
+        made.append(create(master)[0])
+        fetched = ssoctl("snapshot", "fetch", share, "--output", tmp_path / "got", "--json")
+        assert json.loads(fetched.stdout)["source"] == str(share / made[-1])
+    assert sorted(made) != made
+    assert set(os.listdir(share)) & set(os.listdir(master.root / "snapshots")) >= set(made)

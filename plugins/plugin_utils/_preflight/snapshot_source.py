@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import datetime
 import hashlib
 import json
 import os
@@ -65,8 +66,9 @@ def snapshot_choice(wanted: str, asked: t.Sequence[Document], listing: str = "",
     return choice | (_locate(_join(best["name"], wanted), info["item"]) if best else {"reason": reason})
 
 
-def _rank(place: Document, host: str) -> tuple[bool, str, bool]:
-    return place["name"] == f"server {host}", place.get("taken_at") or "", place["kind"] == "rclone"
+def _rank(place: Document, host: str) -> tuple[bool, bool, str, bool]:
+    """A time may come from a wrong clock, so a place that has all changes comes first."""
+    return place["name"] == f"server {host}", place.get("unsaved_seconds") is None, place.get("taken_at") or "", place["kind"] == "rclone"
 
 
 def _join(place: str, name: str) -> str:
@@ -107,12 +109,18 @@ def snapshot_faults(source: str, variable: str, fetch: Document, proof: Document
         message = message[: offer.start()]
     elif fetched:
         message = subject + message
-    # A place with several environments is refused with a list of snapshots.
-    faults = [re.sub(r"^- (.+\.snapshot)$", lambda listed: _argument(variable, listed[1]), line.strip()) for line in message.strip().splitlines()]
+    # A place with several environments, or whose newest snapshot lacks values, is refused with a list of snapshots.
+    faults = [
+        re.sub(r"^- (.+\.snapshot)$", lambda listed: _argument(variable, _as_named_by_user(listed[1], choice)), line.strip())
+        for line in message.strip().splitlines()
+    ]
     if previous:
-        named = _join(choice["place"], os.path.basename(previous)) if choice.get("place") else previous
-        return [*faults, f"to use the one before it, add {_argument(variable, named)}"]
+        return [*faults, f"to use the one before it, add {_argument(variable, _as_named_by_user(previous, choice))}"]
     return [*faults, "there is no good snapshot before it; try another place"] if offer or fetched else faults
+
+
+def _as_named_by_user(path: str, choice: Document) -> str:
+    return _join(choice["place"], os.path.basename(path)) if choice.get("place") else path
 
 
 def _argument(variable: str, value: str) -> str:
@@ -121,12 +129,32 @@ def _argument(variable: str, value: str) -> str:
 
 
 def _file_before(file: pathlib.Path, environment_id: str) -> str | None:
-    """The newest undamaged snapshot of the same environment in the file's directory that is older than the file."""
+    """The newest undamaged snapshot of the same environment in the file's directory that is older than the file, and lacks no values."""
     own = _NAME.fullmatch(file.name)
     wanted = environment_id[:8] or (own["id"] if own else "")
-    names = filter(None, (_NAME.fullmatch(path.name) for path in file.parent.glob("*.snapshot") if path != file))
-    earlier = sorted((name["time"], name[0]) for name in names if name["id"].startswith(wanted) and (not own or name["time"] < own["time"]))
-    return next((str(path) for path in (file.with_name(name) for _time, name in reversed(earlier)) if _is_undamaged(path)), None)
+    paths = [path for path in file.parent.glob("*.snapshot") if (name := _NAME.fullmatch(path.name)) and name["id"].startswith(wanted)]
+    earlier = sorted((path for path in paths if path != file and (not own or _order(path) < _order(file))), key=_order, reverse=True)
+    return next((str(path) for path in earlier if not _read_about(path).get("loss") and _is_undamaged(path)), None)
+
+
+def _order(path: pathlib.Path) -> tuple[float, float]:
+    """The counter and the time of a file that has the name of a snapshot."""
+    try:
+        seconds = datetime.datetime.fromisoformat(path.name.rsplit("-", 2)[1]).timestamp()
+    except ValueError:
+        seconds = 0.0
+    counter = _read_about(path).get("counter")
+    return max(seconds, counter if isinstance(counter, int) else 0), seconds
+
+
+def _read_about(path: pathlib.Path) -> Document:
+    try:
+        with path.open("rb") as stream:
+            stream.readline(200)
+            about = json.loads(stream.readline(1 << 20))
+    except (OSError, ValueError):
+        return {}
+    return about if isinstance(about, dict) else {}
 
 
 def _is_undamaged(path: pathlib.Path) -> bool:

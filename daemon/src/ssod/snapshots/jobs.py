@@ -16,7 +16,8 @@ CopyState = Literal["saved", "missing", "damaged"]
 
 class Make(msgspec.Struct, frozen=True, tag=True):
     """`keyring` is a keyring document. `spare_directory` is used if `directory` cannot be written. `previous` and
-    `highest_counter` are what the master remembers. `accepts_loss` releases the kept snapshot.
+    `highest_counter` are what the master remembers. `accepts_loss` releases the kept snapshot. `expected_time` is what
+    the database's clock should show, in seconds since 1970.
     """
 
     database: DatabaseConfig
@@ -31,6 +32,7 @@ class Make(msgspec.Struct, frozen=True, tag=True):
     highest_counter: int = 0
     accepts_loss: bool = False
     expiry_paused: bool = False
+    expected_time: float = 0.0
 
 
 class Made(msgspec.Struct, frozen=True, tag=True):

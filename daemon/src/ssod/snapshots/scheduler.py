@@ -245,4 +245,6 @@ class SnapshotScheduler(ServiceBase):
             self._checkpoint,
             self._highest_counter,
             accepts_loss,
+            node.clock_guard.is_expiry_paused,
+            node.clock_guard.earliest_database_time(),
         )

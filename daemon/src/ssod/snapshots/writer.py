@@ -16,7 +16,7 @@ from sqlalchemy import Connection
 from ssod import __version__
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.snapshot_loss import Checkpoint, choose_checkpoint, judge_census
-from ssod.core.snapshots import Order, SnapshotName, next_counter, series_name
+from ssod.core.snapshots import CLOCK_TOLERANCE, Order, SnapshotName, next_counter, series_name
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
 from ssod.db.copy import TABLES_IN_COPY_ORDER, read_in_batches
@@ -102,7 +102,8 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
                 next_counter(highest_counter, moment),
                 census,
                 loss,
-                job.expiry_paused,
+                # The database's clock may have jumped so recently that ssod has not noticed it yet.
+                job.expiry_paused or abs(moment.timestamp() - job.expected_time) > CLOCK_TOLERANCE.total_seconds(),
             )
             file = SnapshotFileWriter(draft, about, directory.check_room)
             start = Start(about, job.rights_checked, key.recipients, msgspec.Raw(job.keyring))

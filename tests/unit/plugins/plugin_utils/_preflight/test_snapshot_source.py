@@ -119,6 +119,21 @@ def test_file_is_followed_by_the_newest_earlier_good_file_of_its_environment(tmp
     assert snapshot_faults(str(oldest), "v", fetch, {})[1] == "there is no good snapshot before it; try another place"
 
 
+def test_file_is_followed_by_the_one_with_the_next_lower_counter_that_lacks_no_values(tmp_path: pathlib.Path) -> None:
+    def write(hour: int, counter: int, **more: object) -> pathlib.Path:
+        path, rest = write_snapshot(tmp_path, hour), json.dumps({"counter": 2_000_000_000 + counter, **more}).encode() + b"\n"
+        path.write_bytes(b"holdfast snapshot 1 %016d %s\n%s" % (99, hashlib.sha256(rest).hexdigest().encode(), rest))
+        return path
+
+    _older, good, _emptied, bad = write(9, 1), write(8, 2), write(2, 3, loss={"kept": "x"}), write(3, 4)
+    assert snapshot_faults(str(bad), "v", refused("it is cut off"), {})[1] == f"to use the one before it, add -e v={good}"
+
+
+def test_place_whose_newest_snapshot_lacks_values_offers_an_argument_for_the_kept_one() -> None:
+    fetch = refused(f"the newest snapshot in {OWN} lacks values\n  - {OWN}/{NAME}\n  next: name the snapshot that you want")
+    assert snapshot_faults(OWN, "v", fetch, {}, {"host": "m2", "place": "server m2"})[1] == f"""-e '{{"v":"server m2/{NAME}"}}'"""
+
+
 def test_recovery_is_known_by_its_place_or_by_the_content_of_its_file(tmp_path: pathlib.Path) -> None:
     assert snapshot_recovery_id("b:x") == snapshot_recovery_id("b:x/") != snapshot_recovery_id("b:y")
     file = write_snapshot(tmp_path, 1)
