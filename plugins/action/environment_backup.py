@@ -14,7 +14,12 @@ import os
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles, make_directories, sync_path
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import (
+    ControlNodeFileError,
+    ControlNodeFiles,
+    make_directories,
+    sync_path,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import (

@@ -127,7 +127,7 @@ class Postgres:
         return url
 
     def put_back(self, name: str, file: Path) -> None:
-        """Restore a dump over a database that is in use, as the runbook database-lost does."""
+        """Restore a dump over a database that is in use."""
         self.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
         self.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'")  # noqa: S608  our own name
         self.execute(f"ALTER DATABASE {name} RENAME TO restoring")  # under this name, no server can connect

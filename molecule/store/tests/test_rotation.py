@@ -145,7 +145,7 @@ def test_rotations_refuse_no_write_and_lose_no_value(env: Environment, initial: 
 
 def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initial: InitialState) -> None:
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "from after"}})
-    # Follow the runbook database-lost: a server that reads the database's tables during the restore would cause a deadlock.
+    # A server that reads the database's tables during the restore would cause a deadlock.
     env.sql("db1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
     env.ssh("db1", f"runuser -u postgres -- pg_restore --clean --if-exists --single-transaction --dbname=sso {DUMP}")
     env.sql("db1", "ALTER ROLE ssod LOGIN")

@@ -60,11 +60,11 @@ argument_specs:
       sso_drill_report_dir:
         description: Directory on the control node for the reports. By default C(drills) in O(sso_environment_backup_dir).
         type: path
-      sso_snapshot:
+      sso_snapshot: &snapshot
         description:
-          - The only snapshot that the drill tests. It is a name that C(ssoctl snapshot list) shows, C(PLACE/NAME), a place, or a file on the control
-            node. With V(none), the drill tests only the dump.
-          - By default, the drill tests the newest snapshot, and also the newest dump if there is one.
+          - The snapshot that the drill tests, or that C(restore_database.yml) restores. It is a name that C(ssoctl snapshot list) shows,
+            C(PLACE/NAME), a place, or a file on the control node. With V(none), the drill tests only the dump.
+          - By default, the newest snapshot, and in a drill also the newest dump.
         type: str
         default: ""
       sso_operator: &operator
@@ -84,11 +84,13 @@ argument_specs:
       sso_snapshot_rclone_config: &rclone_config
         description: File on the control node with the remotes of rclone. By default C(rclone.conf) in O(sso_control_dir).
         type: path
-      sso_recover_dump:
+      sso_recover_dump: &dump
         description: The dump of the SSO database on the control node.
         type: path
-      sso_recover_secret:
-        description: The backup of the master secret on the control node.
+      sso_recover_secret: &secret
+        description: >-
+          The backup of the master secret on the control node. Without it, C(restore_database.yml) takes C(secret.age) beside the dump, or else
+          the newest backup.
         type: path
       sso_recover_principals:
         description: >-
@@ -111,18 +113,9 @@ argument_specs:
     version_added: 0.3.0
     options:
       <<: *options
-      sso_snapshot:
-        description:
-          - The snapshot to restore. It is a name, C(PLACE/NAME), a place such as C(server m2), or a file on the control node.
-          - By default, the newest one of all standbys and places.
-        type: str
-        default: ""
-      sso_recover_dump:
-        description: A dump on the control node, to restore instead of a snapshot.
-        type: path
-      sso_recover_secret:
-        description: The backup of the master secret that opens the dump. By default C(secret.age) beside the dump, or else the newest backup.
-        type: path
+      sso_snapshot: *snapshot
+      sso_recover_dump: *dump
+      sso_recover_secret: *secret
       sso_replace_database:
         description: Whether to replace a database that has data. That data is first saved in C(replaced) in O(sso_environment_backup_dir).
         type: bool
