@@ -12,10 +12,10 @@ import pathlib
 import typing as t
 
 from ansible.errors import AnsibleActionFail
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX, keep_backup, name_to_keep
 from ansible_collections.holdfast.sso.plugins.module_utils._files import sha256_hex
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import ABOUT_SUFFIX
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 
@@ -39,6 +39,9 @@ class ActionModule(ControlNodeAction):
         wanted = {path: content, path + ABOUT_SUFFIX: about}
         outdated = [each for each in wanted if not os.path.isfile(each) or pathlib.Path(each).read_bytes() != wanted[each]]
         if sha256_hex(content) == backup["sha256"] and not self._task.check_mode:
+            if path in outdated and (kept := name_to_keep(path)):  # it may be another backup, and not a damaged copy of this one
+                keep_backup(path, kept, backup["sha256"])
+                outdated = list(wanted)
             for each in outdated:
                 files.write_with_umask(each, wanted[each])
             content = files.read(path)

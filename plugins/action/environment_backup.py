@@ -14,6 +14,7 @@ import os
 import pathlib
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import (
     ControlNodeFileError,
     ControlNodeFiles,
@@ -30,7 +31,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup i
     next_dump_name,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import ABOUT_SUFFIX
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 INCOMPLETE_SUFFIX = ".part"

@@ -25,6 +25,7 @@ SPEC: dict[str, t.Any] = {
     "must_be_master": {"type": "bool", "default": False},
     "silent": {"type": "dict", "default": {}},
     "configured": {"type": "list", "elements": "str", "default": []},
+    "backup_files": {"type": "list", "elements": "str", "default": []},
     "predicted_snapshots": {"type": "bool"},
     "backup_dir": {"type": "path", "required": True},
     "passphrase_file": {"type": "path", "required": True},
@@ -33,7 +34,7 @@ SPEC: dict[str, t.Any] = {
     "shares": {"type": "dict", "default": {}},
     "caller": {"type": "str"},
 }
-RUN_OPTIONS = ("purpose", "environment", "first_master", "is_cluster", "must_be_master", "silent", "configured", "predicted_snapshots")
+RUN_OPTIONS = ("purpose", "environment", "first_master", "is_cluster", "must_be_master", "silent", "configured", "predicted_snapshots", "backup_files")
 
 
 def read_backup_settings(options: t.Mapping[str, t.Any]) -> BackupSettings:

@@ -44,6 +44,12 @@ options:
     description: The servers of the play that did not answer at the start of the run, each with the reason.
     type: dict
     default: {}
+  backup_files:
+    description: What the servers have said about the file of the recorded backup, as C(backup_file) in their status.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.3.0
   configured:
     description: The servers on which the role C(server) has run.
     type: list

@@ -20,6 +20,8 @@ description:
     passphrase or for recipients.
   - The module writes the backup beside O(path), reads it back from disk, decrypts it and compares the key ids. After that, the backup
     replaces an older one. The module reads it there once more, and records it as the environment's backup.
+  - If the older file may have a secret that the new backup lacks and that was never pruned, the module renames it to
+    C(NAME.kept-CHECKSUM.age), and warns. That includes a backup of another environment, and one whose description is missing or damaged.
   - The file C(PATH.about.json) contains the key ids, the reminder and the backup's SHA-256. You can read it without the passphrase.
   - Nothing changes as long as the recorded backup contains every key of the keyring, the file at O(path) is that backup, and the given
     passphrase opens it. The module makes a new backup if the file is missing or altered, or if the reminder, the kind of protection,
@@ -64,7 +66,8 @@ options:
   place:
     description:
       - Where the backup is, in words that help people find it in an incident. It is recorded with the backup.
-      - By default the name of the managed host, a colon and O(path).
+      - By default the name of the managed host, a colon and O(path). If it begins like that, and any more text follows a semicolon and a
+        space, the status of this host says when the file is missing or different.
     type: str
   mode:
     description:
@@ -129,6 +132,10 @@ backup:
     protection:
       description: V(passphrase) or V(recipients).
       type: str
+    kept_as:
+      description: The new name of the older file, if it was not overwritten. Otherwise V(none).
+      type: str
+      version_added: 0.3.0
     reasons:
       description: Why the backup was made. In check mode, why it would be made. Empty if it stays as it is.
       type: list
@@ -142,6 +149,12 @@ import os
 import platform
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import (
+    ABOUT_SUFFIX,
+    keep_backup,
+    name_to_keep,
+    read_description,
+)
 from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_ARGUMENT_SPEC, backup_credential
 from ansible_collections.holdfast.sso.plugins.module_utils._files import (
     file_mode_error,
@@ -171,21 +184,12 @@ def desired_backup(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     path = os.path.abspath(params["path"])
     return {
         "path": path,
-        "about_path": path + ".about.json",
+        "about_path": path + ABOUT_SUFFIX,
         "place": params["place"] or f"{hostname}:{path}",
         "protection": "recipients" if params["recipients"] else "passphrase",
         "recipients": sorted(set(params["recipients"] or ())),
         "reminder": params["reminder"] or "",
     }
-
-
-def parse_backup_metadata(content: bytes | None) -> Fields:
-    """The description beside the backup. Empty if it is missing or unreadable."""
-    try:
-        metadata = json.loads(content or b"{}")
-    except ValueError:
-        return {}
-    return metadata if isinstance(metadata, dict) else {}
 
 
 def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, metadata: Fields) -> list[str]:
@@ -208,7 +212,11 @@ def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str 
 def plan_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, reasons: list[str]) -> ChangePlan:
     """Make a backup if there is a reason. Its SHA-256 cannot be predicted."""
     predicted = backup_view(spec, None if reasons else sha256, secret["current_key_id"], _keyring_key_ids(secret))
-    return ChangePlan(bool(reasons), {**predicted, "reasons": reasons})
+    return ChangePlan(bool(reasons), {**predicted, "reasons": reasons, "kept_as": _name_to_keep(secret, spec, predicted["key_ids"]) if reasons else None})
+
+
+def _name_to_keep(secret: t.Mapping[str, t.Any], spec: Fields, key_ids: t.Iterable[str]) -> str | None:
+    return name_to_keep(spec["path"], secret["environment_id"], [*key_ids, *(secret.get("pruned_key_ids") or ())])
 
 
 def backup_view(spec: Fields, sha256: str | None, key_id: str | None, key_ids: t.Iterable[str]) -> Fields:
@@ -237,7 +245,7 @@ def check_backup_passphrase(module: SsoModule, spec: Fields, sha256: str) -> lis
     return []
 
 
-def make_backup(module: SsoModule, spec: Fields) -> Fields:
+def make_backup(module: SsoModule, spec: Fields, secret: t.Mapping[str, t.Any]) -> Fields:
     """Make the backup, write it, verify it, move it into place, and verify it there again."""
     credential = backup_credential(module)
     request = dict(credential) if credential else {"recipients": module.params["recipients"]}
@@ -255,12 +263,16 @@ def make_backup(module: SsoModule, spec: Fields) -> Fields:
         set_file_permissions(module, metadata_file.path, "0644")
         # An older backup may still be at this path. Replace it only after the new one was tested.
         verify_backup_file(module.api, backup_file.path, response["about"]["sha256"], {**verification, "record": False})
+        kept = _name_to_keep(secret, spec, response["about"]["key_ids"])
+        if kept:
+            keep_backup(spec["path"], kept, response["about"]["sha256"])
+            module.warn(f"{spec['path']} may have a secret that the new backup lacks, so it is kept as {kept}")
         backup_file.commit()
         metadata_file.commit()
 
     # Record the backup only now, with its final path, so that the recorded file exists.
     verified = verify_backup_file(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": True})
-    return backup_view(spec, verified["sha256"], verified["current_key_id"], verified["key_ids"])
+    return {**backup_view(spec, verified["sha256"], verified["current_key_id"], verified["key_ids"]), "kept_as": kept}
 
 
 def verify_backup_file(api: SsodClient, path: str, sha256: str, request: t.Mapping[str, t.Any]) -> Fields:
@@ -290,13 +302,13 @@ def main() -> None:
             spec = desired_backup(module.params, platform.node())
             secret = module.api.get("secret")
             sha256 = sha256_hex(read_file_if_exists(spec["path"]))
-            reasons = reasons_for_backup(secret, spec, sha256, parse_backup_metadata(read_file_if_exists(spec["about_path"])))
+            reasons = reasons_for_backup(secret, spec, sha256, read_description(spec["path"]))
             if sha256 is not None and not reasons:
                 reasons = check_backup_passphrase(module, spec, sha256)
             plan = plan_backup(secret, spec, sha256, reasons)
             recorded = secret["backup"] or {}
             before = {"path": spec["path"], "sha256": sha256, "current_key_id": recorded.get("key_id")}
-            after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec)})
+            after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec, secret)})
             if not plan.changed:
                 plan = dataclasses.replace(plan, changed=set_file_permissions(module, spec["path"], module.params["mode"]))
         module.exit_with_diff(plan, before, {name: after[name] for name in before}, result=after)

@@ -13,8 +13,9 @@ import json
 import pathlib
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX
+
 Fields = t.Mapping[str, t.Any]
-ABOUT_SUFFIX = ".about.json"
 
 
 def list_backups(directory: str, key_id: str | None) -> list[dict[str, t.Any]]:

@@ -33,6 +33,7 @@ class MasterRun:
     must_be_master: bool = False
     predicted_snapshots: bool | None = None
     check_mode: bool = False
+    backup_files: t.Sequence[str] = ()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -110,11 +111,13 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
     recorded, key = secret["backup"] or {}, state["snapshot_key"]
     wants_key = key["wanted"] if run.predicted_snapshots is None else run.predicted_snapshots
     is_kept = kept_backup is not None and recorded.get("key_id") == secret["current_key_id"] and bool(backup.recipients or backup.has_passphrase)
+    # The file may be on an earlier master. If this master may not read its own, the module master_secret_backup looks at it.
+    is_file_in_doubt = environment.get("backup_file") not in {None, "intact"} or not {"missing", "different"}.isdisjoint(run.backup_files)
     standbys = _available_standbys(run, state)
     return dataclasses.replace(
         plan,
         needs_setup=plan.needs_secret,
-        needs_backup=not is_kept or (wants_key and key["backup"] != recorded["sha256"]),
+        needs_backup=not is_kept or is_file_in_doubt or (wants_key and key["backup"] != recorded["sha256"]),
         needs_snapshot_key_copies=bool(standbys) or (wants_key and key["has_wrong_permissions"]),
         kept_backup=kept_backup,
         standbys=standbys,

@@ -7,6 +7,7 @@
     is_cluster: "{{ _sso_is_cluster }}"
     must_be_master: "{{ _sso_must_be_master | default(false) }}"
     silent: "{{ dict(_sso_silent | map(attribute='key') | zip(_sso_silent | map(attribute='value.msg', default=''))) }}"
+    backup_files: "{{ _sso_server_states | map(attribute='value.environment.backup_file', default='') | select | list }}"
     configured: "{{ _sso_configured_now }}"
     predicted_snapshots: "{{ _sso_predicted_snapshots }}"
     backup_dir: "{{ _sso_backup_dir }}"

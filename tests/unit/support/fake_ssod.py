@@ -191,6 +191,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
                 "current_key_id": self.current_key_id(),
                 "backup_verified_at": backup.get("verified_at"),
                 "backup_place": backup.get("place"),
+                "backup_file": None,
             },
             "servers": list(self.state["servers"].values()),
             "servers_read_at": None,
@@ -248,6 +249,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "generated_at": self.state["keys"][-1]["created_at"] if self.state["keys"] else None,
             "keys": self.state["keys"] + ([{**self.state["next"], "state": "next"}] if self.state["next"] else []),
             "held_key_ids": self.state["held"],
+            "pruned_key_ids": self.state.get("pruned", []),
             "sealed_key_id": self.current_key_id(),
             "backup": self.state["backup"],
         }

@@ -32,6 +32,7 @@ class Secret(ApiAnswer, frozen=True, kw_only=True):
     generated_at: Time | None = None
     keys: list[Key]
     held_key_ids: list[KeyId]
+    pruned_key_ids: list[KeyId] | None = None
     sealed_key_id: KeyId | None = None
     backup: VerifiedBackup | None = None
 

@@ -2,6 +2,7 @@
 
 from typing import Literal
 
+from ssod.core.backups import BackupFileState
 from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
@@ -112,6 +113,7 @@ class Environment(ApiAnswer, frozen=True, kw_only=True):
     current_key_id: KeyId | None = None
     backup_verified_at: Time | None = None
     backup_place: str | None = None
+    backup_file: BackupFileState | None = None
     disabled_at: Time | None = None
 
 

@@ -64,6 +64,7 @@ class SecretRoutes(ServiceBase, RouteGroup):
             generated_at=next((key.created_at for key in keys if key.state == "current"), None),
             keys=keys,
             held_key_ids=sorted(key.hex() for key in keyring.keys) if keyring else [],
+            pruned_key_ids=sorted(key.hex() for key in self._node.pruned_key_ids),
             sealed_key_id=self._node.seal.key_id,
             backup=verified_backup_answer(backup),
         )

@@ -5,6 +5,7 @@ from ssod.api.response import Response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, Html
 from ssod.api.routing import RouteGroup, route
 from ssod.core.audit import AuditLine
+from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
 from ssod.errors import WrongHostHeader
 from ssod.failover.pauses import TakeoverService
 from ssod.node.context import ServiceBase, ServiceContext
@@ -48,6 +49,8 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
         concerns = unfit + [each for each in (snapshots, status.database.collation_problem) if each]
         if not status.database.reachable:
             concerns.append(f"if the SSO database is lost, {describe_way_back(status.database)}")
+        if status.environment is not None and is_backup_file_lost(status.environment.backup_file):
+            concerns.append(describe_lost_backup_file(status.environment.backup_file))
         return schemas.Page(
             now=format_timestamp(self._node.clock.now().utc),
             level=page.severity(status.server.unfit + concerns),

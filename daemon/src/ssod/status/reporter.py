@@ -7,6 +7,7 @@ from typing import cast
 
 from ssod import __version__
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
+from ssod.core.backups import is_backup_file_lost
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
 from ssod.db.collation import find_collation_problem
@@ -28,6 +29,7 @@ from ssod.schemas.servers import Server
 from ssod.servers.answers import server_answer
 from ssod.servers.states import ServerStates
 from ssod.snapshots.monitor import SnapshotMonitor
+from ssod.status.backup_file import BackupFileCheck
 from ssod.system.tls import TlsIdentity
 
 
@@ -56,6 +58,7 @@ class StatusReporter(ServiceBase):
         self._database = context.database
         self._server_states = ServerStates(context.node, context.ha.followers)
         self._collation_problem: str | None = None
+        self._backup_file = BackupFileCheck(context.node.state.server)
         self._started_at = context.node.clock.monotonic()
 
     async def sync_and_build_status(self) -> schemas.Status:
@@ -86,6 +89,8 @@ class StatusReporter(ServiceBase):
 
     async def build_status(self, schema_fits: bool | None = None) -> schemas.Status:
         await self._audit.check_writable()
+        if (last_known := self._node.view.last_known) is not None:
+            await self._backup_file.check(last_known.backup)
         unfit = await self._eligibility.takeover_problems() if self._node.settings.may_become_master else []
         standbys = await self._standby_fitness_answers()
         newest_snapshot = await self._find_newest_snapshot() if self._node.state.database_error is not None else None
@@ -150,7 +155,7 @@ class StatusReporter(ServiceBase):
         ]
 
     def environment_answer(self, environment: Environment) -> schemas.Environment:
-        backup = environment.backup
+        backup, file = environment.backup, self._backup_file.state_of(environment.backup)
         return schemas.Environment(
             id=environment.id,
             master=environment.master,
@@ -158,8 +163,9 @@ class StatusReporter(ServiceBase):
             epoch_since=format_timestamp(environment.epoch_since),
             master_confirmed_seconds=self._seconds_since_master_confirmed(environment),
             current_key_id=environment.current_key_id.hex() if environment.current_key_id else None,
-            backup_verified_at=format_timestamp(backup.verified_at) if backup else None,
+            backup_verified_at=format_timestamp(backup.verified_at) if backup and not is_backup_file_lost(file) else None,
             backup_place=backup.place if backup else None,
+            backup_file=file,
             disabled_at=format_timestamp(self._authorizer.disabled_at),
         )
 

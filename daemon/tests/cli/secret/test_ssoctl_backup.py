@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 import stat
 from pathlib import Path
@@ -10,8 +11,9 @@ from pathlib import Path
 import pytest
 from fake_ssod import CloseConnection, FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
-from ssoctl_samples import ABOUT, BACKUP, KEY, PASSPHRASE, VERIFY, master_document, verify_backup
+from ssoctl_samples import ABOUT, BACKUP, ENVIRONMENT, KEY, OLD_KEY, PASSPHRASE, VERIFY, master_document, verify_backup
 
+SECRET = {"environment_id": ENVIRONMENT, "epoch": 3, "keys": [], "held_key_ids": [KEY]}
 RESTORED = {"changed": True, "current_key_id": KEY, "key_ids": [KEY]}
 
 
@@ -20,6 +22,7 @@ def master(fake: FakeSsod) -> FakeSsod:
     fake.answers |= {
         "GET /v1/master": master_document(),
         "POST /v1/secret/backup": {"backup": base64.b64encode(BACKUP).decode(), "about": ABOUT},
+        "GET /v1/secret": SECRET,
         VERIFY: verify_backup,
         "POST /v1/secret/restore": RESTORED,
     }
@@ -57,6 +60,35 @@ def test_backup_writes_a_private_file_and_a_description(
     assert [stat.S_IMODE(path.stat().st_mode) for path in (output_dir, about)] == [0o600, 0o600]
     assert str(output_dir) in result.out and KEY in result.out
     assert PASSPHRASE not in result.out + result.err + about.read_text()
+
+
+@pytest.mark.parametrize(
+    ("changed", "pruned", "is_kept"),
+    [
+        ({}, [], False),
+        ({"key_ids": [KEY, OLD_KEY]}, [], True),
+        ({"key_ids": [KEY, OLD_KEY]}, [OLD_KEY], False),
+        ({"environment_id": "another"}, [], True),
+        ({"sha256": "of another file"}, [], True),
+        ({"key_ids": []}, [], True),
+        ({"key_ids": 7}, [], True),
+        (None, [], True),
+    ],
+)
+def test_an_older_backup_is_overwritten_only_if_no_secret_is_lost(
+    master: FakeSsod, ssoctl: Ssoctl, passphrase: Path, changed: dict[str, object] | None, pruned: list[str], is_kept: bool
+) -> None:
+    """`changed` is what differs in the description of the older backup."""
+    output = passphrase.with_name("secret.age")
+    output.write_bytes(b"older")
+    if changed is not None:
+        about = {**ABOUT, "sha256": hashlib.sha256(b"older").hexdigest(), **changed}
+        output.with_name("secret.age.about.json").write_text(json.dumps(about))
+    before = {path.read_bytes() for path in output.parent.glob("secret.*")}
+    master.answers["GET /v1/secret"] = SECRET | {"pruned_key_ids": pruned}
+    result = ssoctl("secret", "backup", "--output", output, "--passphrase-file", passphrase)
+    assert (result.code, output.read_bytes(), "is kept as" in result.err) == (0, BACKUP, is_kept)
+    assert {path.read_bytes() for path in output.parent.glob("secret.kept-*")} == (before if is_kept else set())
 
 
 def test_backup_is_verified_before_its_file_appears_and_recorded_after(

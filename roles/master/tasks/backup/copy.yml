@@ -26,6 +26,7 @@
         src: "{{ item }}"
         dest: "{{ _sso_copy.directory }}/{{ item | basename }}"
         mode: "0600"
+        backup: true  # an altered copy may be another backup
       diff: false
       loop: ["{{ _sso_kept_backup }}", "{{ _sso_kept_backup }}.about.json"]
       loop_control:

@@ -19,8 +19,9 @@
         path: "{{ sso_backup_host_dir }}"
         state: directory
         owner: "{{ _sso_master_operator }}"
-        group: root
-        mode: "0700"
+        # ssod reads the backup, so that its status can say when the file is gone. New files inherit the group.
+        group: ssod
+        mode: "2710"
 
     - name: Copy the passphrase to the master, into memory
       holdfast.sso.secret_copy:
@@ -40,6 +41,8 @@
         recipients: "{{ _sso_backup_recipients or omit }}"
         reminder: "{{ sso_backup_reminder }}"
         place: "{{ _sso_backup_places | join('; ') }}"
+        mode: "0640"
+        group: "{{ 'ssod' if _sso_master_operator == 'root' else omit }}"
         caller: "{{ _sso_master_operator }}"
       become: true
       register: __sso_backup

@@ -38,7 +38,8 @@ def test_a_missing_or_altered_copy_is_predicted_and_fetched_once(tmp_path: pathl
     assert "ok=1    changed=0" in fetch(tmp_path, "backup")
     (kept / NAME).write_text("altered")
     assert "changed=1" in fetch(tmp_path, "backup")
-    assert (kept / NAME).read_text() == "backup"
+    assert ((kept / NAME).read_text(), (kept / f"{NAME}.about.json").read_text()) == ("backup", "{}")
+    assert [path.read_text() for path in kept.glob("*.kept-*.age")] == ["altered"]
 
 
 @pytest.mark.slow

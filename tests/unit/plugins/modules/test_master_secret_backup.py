@@ -231,3 +231,39 @@ def test_check_mode_works_before_there_is_a_secret(rig: Rig, ssod: FakeSsod, tmp
     result = rig.run("master_secret_backup", check=True, path=str(tmp_path / "s.age"), passphrase=CANARY)
     assert result.changed
     assert ssod.write_requests() == []
+
+
+LOST_KEY = "ee" * 16
+
+
+@pytest.mark.parametrize(
+    ("changed", "pruned", "is_kept"),
+    [
+        ({}, [], False),
+        ({"key_ids": [LOST_KEY]}, [], True),
+        ({"key_ids": [LOST_KEY]}, [LOST_KEY], False),
+        ({"environment_id": "another"}, [], True),
+        ({"sha256": "of another file"}, [], True),
+        ({"key_ids": []}, [], True),
+        ({"key_ids": 7}, [], True),
+        ("{damaged", [], True),
+        (None, [], True),
+    ],
+)
+def test_an_older_backup_is_overwritten_only_if_no_secret_is_lost(
+    rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], changed: dict[str, t.Any] | str | None, pruned: list[str], is_kept: bool
+) -> None:
+    """`changed` is what differs in the description of the older backup."""
+    rig.run("master_secret_backup", **options)
+    file, about = pathlib.Path(options["path"]), pathlib.Path(options["path"] + ".about.json")
+    if changed is None:
+        about.unlink()
+    else:
+        about.write_text(changed if isinstance(changed, str) else json.dumps(json.loads(about.read_text()) | changed))
+    before = {path.read_bytes() for path in file.parent.iterdir()}
+    ssod.generate()
+    ssod.state["pruned"] = pruned
+    ssod.calls.clear()
+    predicted, result = rig.assert_idempotent("master_secret_backup", **options)
+    assert {path.read_bytes() for path in file.parent.glob("s.kept-*")} == (before if is_kept else set())
+    assert predicted["backup"]["kept_as"] == result["backup"]["kept_as"] == next(map(str, file.parent.glob("s.kept-*.age")), None)

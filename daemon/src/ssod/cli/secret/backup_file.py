@@ -1,6 +1,10 @@
-"""Makes a verified backup file. An older backup stays in place until the new one was read back and opened."""
+"""Makes a verified backup file. An older backup stays in place until the new one was read back and opened. If it may
+have a secret that the new one lacks, it is renamed.
+"""
 
 import base64
+import hashlib
+import os
 from pathlib import Path
 
 import msgspec
@@ -8,13 +12,15 @@ import msgspec
 from ssod.cli.common.client import Response, SsodClient, api_path
 from ssod.cli.common.errors import CliError, CommandRefused, UsageError
 from ssod.cli.common.files import move_into_place, read_back_from_disk, staged_file
+from ssod.cli.common.output import warn
 from ssod.cli.common.session import CliSession
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.secret.backup_keys import BackupProtection
+from ssod.core.backups import kept_backup_name, may_overwrite_backup
 from ssod.core.text import decode_file
 from ssod.schemas.decoding import decode_answer_with_defaults
 from ssod.schemas.master import Master
-from ssod.schemas.secret import About, Backup, BackupVerified
+from ssod.schemas.secret import About, Backup, BackupVerified, Secret
 
 SHOW_KEYRING_COMMAND = "ssoctl secret show"
 
@@ -30,9 +36,10 @@ def create_backup(session: CliSession, output: Path, protection: BackupProtectio
     response = client.post_read_only(api_path("secret", "backup"), protection.create_fields, Backup)
     # Store `about` exactly as ssod sent it, because a newer ssod may have added members.
     about = msgspec.json.format(bytes(msgspec.json.decode(response.raw, type=dict[str, msgspec.Raw])["about"]), indent=2) + b"\n"
-    about_file = output.with_name(output.name + ".about.json")
+    about_file = _about_file(output)
     with staged_file(output, response.document.backup) as new, staged_file(about_file, about) as new_about:
         _verify_backup(client, read_back_from_disk(new), protection, place, record=None)
+        _rename_if_needed(client, output, response.document.about)
         publish_step = ChangeStep(f"{output} was replaced by the new backup, which ssod had opened", SHOW_KEYRING_COMMAND)
         with session.steps.track(publish_step):
             move_into_place(new, output)
@@ -44,6 +51,29 @@ def create_backup(session: CliSession, output: Path, protection: BackupProtectio
         error.message = f"{output} is the new backup, which ssod could open; recording it failed: {error.message}"
         error.next_step = error.next_step or "run this again"
         raise
+
+
+def _about_file(backup: Path) -> Path:
+    return backup.with_name(backup.name + ".about.json")
+
+
+def _rename_if_needed(client: SsodClient, file: Path, new: About) -> None:
+    """Move an older backup out of the way, unless the new one has all its secrets that were not pruned. Raises OSError."""
+    if not file.is_file() or not (content := file.read_bytes()):
+        return
+    sha256, about_file = hashlib.sha256(content).hexdigest(), _about_file(file)
+    description = about_file.read_bytes() if about_file.is_file() else b""
+    if may_overwrite_backup(sha256, description, new.environment_id, new.key_ids):
+        return
+    pruned = client.get(api_path("secret"), Secret).document.pruned_key_ids or []
+    if may_overwrite_backup(sha256, description, new.environment_id, [*new.key_ids, *pruned]):
+        return
+    kept = file.with_name(kept_backup_name(file.name, sha256))
+    # The description is first: after an interruption, the next run moves the backup beside it.
+    if description and not os.path.lexists(_about_file(kept)):
+        move_into_place(about_file, _about_file(kept))
+    move_into_place(file, kept)
+    warn(f"{file} may have a secret that the new backup lacks, so it is kept as {kept}")
 
 
 def _require_active_master(client: SsodClient) -> str:
@@ -62,7 +92,7 @@ def describe_backup(file: Path) -> list[str]:
     """The content of FILE.about.json, as a help to find the right passphrase. It is not needed to open the backup."""
     try:
         # People edit the reminder in this file, so accept every encoding that their editors write.
-        text = decode_file(file.with_name(file.name + ".about.json").read_bytes())
+        text = decode_file(_about_file(file).read_bytes())
         about = decode_answer_with_defaults(text, About, format="", key_ids=[], made_by="", protection="", reminder=None, sha256="")
     except (OSError, ValueError):
         return []

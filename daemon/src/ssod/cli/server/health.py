@@ -18,6 +18,7 @@ from ssod.cli.server.status_tables import (
     stale_reports_warning,
     unchecked_rights_warning,
 )
+from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
 from ssod.schemas.snapshots import describe_loss, describe_overdue
 from ssod.schemas.status import Environment, Status, ThisServer, describe_way_back
 
@@ -129,7 +130,9 @@ def _certificate_health_findings(server: ThisServer, warning_days: int) -> Itera
 
 def _environment_health_findings(status: Status, environment: Environment) -> Iterator[HealthFinding]:
     server = status.server
-    if environment.current_key_id and environment.backup_verified_at is None:
+    if is_backup_file_lost(environment.backup_file):
+        yield HealthFinding(Health.WARNING, describe_lost_backup_file(environment.backup_file))
+    elif environment.current_key_id and environment.backup_verified_at is None:
         yield HealthFinding(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
     if server.unfit and server.mastership != "active":
         yield HealthFinding(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
+from ssod.core.backups import is_backup_file_lost
 from ssod.core.ha import staleness
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
@@ -140,13 +141,17 @@ def _environment_status_rows(environment: Environment | None) -> list[tuple[str,
         *disabled,
         ("master", f"{environment.master or 'none'}, epoch {environment.epoch}{_format_since(environment.epoch_since)}"),
         ("current key id", environment.current_key_id),
-        (
-            "backup",
-            f"verified {environment.backup_verified_at} at {environment.backup_place or 'an unnamed place'}"
-            if environment.backup_verified_at
-            else "NONE VERIFIED",
-        ),
+        ("backup", _describe_backup(environment)),
     ]
+
+
+def _describe_backup(environment: Environment) -> str:
+    if is_backup_file_lost(environment.backup_file):
+        file = (environment.backup_place or "").partition("; ")[0]
+        return f"NOT VERIFIED: {file} is {environment.backup_file} now; run backup_secret.yml"
+    if environment.backup_verified_at is None:
+        return "NONE VERIFIED"
+    return f"verified {environment.backup_verified_at} at {environment.backup_place or 'an unnamed place'}"
 
 
 def _format_since(timestamp: str | None) -> str:

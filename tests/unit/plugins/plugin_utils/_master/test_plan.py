@@ -108,6 +108,16 @@ def test_only_what_is_missing_is_made(run: Changes, found: Changes, kept: str | 
     assert {name for name in ("setup", "secret", "backup") if getattr(plan, f"needs_{name}")} == needs
 
 
+@pytest.mark.parametrize(
+    ("own", "of_all", "needs_backup"),
+    [("intact", ["intact"], False), ("different", [], True), ("unreadable", [], True), (None, ["missing"], True), (None, ["unreadable"], False)],
+)
+def test_a_backup_whose_file_is_in_doubt_is_checked_or_made_again(own: str | None, of_all: list[str], needs_backup: bool) -> None:
+    found = state()
+    found["environment"]["backup_file"] = own
+    assert plan_master(dataclasses.replace(RUN, backup_files=of_all), found, PASSPHRASE, KEPT).needs_backup is needs_backup
+
+
 def test_a_backup_without_its_passphrase_does_not_count() -> None:
     assert plan_master(RUN, state(), LOST_PASSPHRASE, KEPT).needs_backup
 

@@ -1,0 +1,60 @@
+"""Decides which file a recorded backup names, and which files a new backup may overwrite."""
+
+from collections.abc import Collection
+from typing import Literal
+
+import msgspec
+
+from ssod.errors import MSGSPEC_DECODE_ERRORS
+
+# What a server knows about the file of the recorded backup. "unreadable": it may not look, or the disk does not answer.
+BackupFileState = Literal["intact", "different", "missing", "unreadable"]
+
+# systemd gives ssod its own, empty ones.
+_PRIVATE_DIRECTORIES = ("/tmp/", "/var/tmp/")  # noqa: S108  only compared
+
+
+class _Description(msgspec.Struct):
+    environment_id: str
+    key_ids: list[str]
+    sha256: str
+
+
+def is_backup_file_lost(state: str | None) -> bool:
+    return state in {"different", "missing"}
+
+
+def describe_lost_backup_file(state: str | None) -> str:
+    return f"the file of the verified backup is {state}: run backup_secret.yml"
+
+
+def own_backup_path(place: str, own_names: Collection[str]) -> str | None:
+    """The file on this host that `place` names. A place is any text, but Holdfast begins it with HOST:PATH."""
+    host, _, path = place.partition("; ")[0].partition(":")
+    return path if host in own_names and path.startswith("/") and "\0" not in path else None
+
+
+def state_of_absent_file(path: str, *, has_directory: bool) -> BackupFileState | None:
+    """None if the path may be a part of a sentence."""
+    if not path.endswith(".age"):
+        return None
+    directory = path.rpartition("/")[0] + "/"
+    is_hidden = directory in _PRIVATE_DIRECTORIES or (not has_directory and directory.startswith(_PRIVATE_DIRECTORIES))
+    return "unreadable" if is_hidden else "missing"
+
+
+def may_overwrite_backup(sha256: str, description: bytes, environment: str, expendable: Collection[str]) -> bool:
+    """Whether the file with this checksum and this FILE.about.json certainly has only `expendable` secrets: those of the new
+    backup, and the pruned ones.
+    """
+    try:
+        about = msgspec.json.decode(description, type=_Description)
+    except MSGSPEC_DECODE_ERRORS:
+        return False
+    return (
+        (about.sha256, about.environment_id) == (sha256, environment) and bool(about.key_ids) and {*about.key_ids} <= {*expendable}
+    )
+
+
+def kept_backup_name(name: str, sha256: str) -> str:
+    return f"{name.removesuffix('.age')}.kept-{sha256[:16]}.age"
