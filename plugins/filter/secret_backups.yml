@@ -28,6 +28,6 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: For each backup its C(path), C(made_at), C(sha256) and C(protection).
+    description: For each backup its C(path), C(made_at), C(sha256), C(protection) and C(key_ids).
     type: list
     elements: dict

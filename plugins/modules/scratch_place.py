@@ -36,7 +36,7 @@ options:
     description: The text of each program, by its name.
     type: dict
     default: {}
-  needs:
+  ssoctl_command:
     description: A command that the host's C(ssoctl) must have for the test.
     type: str
     default: snapshot unpack
@@ -89,7 +89,7 @@ SPEC: dict[str, t.Any] = {
     "credentials": {"type": "path", "required": True},
     "unit": {"type": "str", "required": True},
     "programs": {"type": "dict", "default": {}},
-    "needs": {"type": "str", "default": "snapshot unpack"},
+    "ssoctl_command": {"type": "str", "default": "snapshot unpack"},
     "state": {"type": "str", "choices": ["empty", "absent"], "default": "empty"},
 }
 INSTALLED_SSOCTL = "/opt/ssod/current/bin/ssoctl"
@@ -119,7 +119,7 @@ def make_place(place: pathlib.Path, credentials: pathlib.Path, programs: t.Mappi
 
 def has_suitable_ssod(module: AnsibleModule) -> bool:
     """An older ssod does not have this command."""
-    return os.path.exists(INSTALLED_SSOCTL) and module.run_command([INSTALLED_SSOCTL, *module.params["needs"].split(), "--help"])[0] == 0
+    return os.path.exists(INSTALLED_SSOCTL) and module.run_command([INSTALLED_SSOCTL, *module.params["ssoctl_command"].split(), "--help"])[0] == 0
 
 
 def main() -> None:

@@ -31,7 +31,7 @@ def test_every_runbook_is_in_the_list_of_all_pages() -> None:
 def test_every_runbook_is_run_by_a_scenario() -> None:
     """`with runbook(PAGE)` fails unless the test runs every block of the page."""
     sources = "".join(path.read_text() for path in PROJECT.glob("molecule/*/tests/test_runbooks.py"))
-    assert sorted(set(re.findall(r'with runbook\("([a-z-]+)"', sources))) == PAGES
+    assert sorted(set(re.findall(r'(?:with|,) runbook\("([a-z-]+)"', sources))) == PAGES
 
 
 @pytest.mark.parametrize("page", PAGES)

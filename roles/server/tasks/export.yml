@@ -49,7 +49,7 @@
 
     - name: Write it to the disk of the control node
       ansible.builtin.command:
-        argv: [sync, -f, "{{ _sso_store_file }}"]
+        argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
       delegate_to: localhost
       vars: *control_node
       changed_when: false

@@ -180,7 +180,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         backup = self.state["backup"] or {}
         return {
             "server": self.this_server(),
-            "database": {"reachable": True, "kind": "sqlite", "detail": None, "schema_fits": True},
+            "database": {"reachable": True, "kind": "sqlite", "detail": None, "schema_fits": True, "collation_problem": None, "newest_snapshot": None},
             "environment": {
                 "id": "5e5e5e5e-0000-4000-8000-000000000001",
                 "master": self.state["master"],

@@ -34,7 +34,7 @@
 
     - name: Write them to the disk of the control node
       ansible.builtin.command:
-        argv: [sync, -f, "{{ _sso_backup_dir }}"]
+        argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
       delegate_to: localhost
       vars:
         ansible_connection: local

@@ -59,7 +59,7 @@ def test_nothing_changes_if_ssod_cannot_check_the_signature(rig: Rig, ssod: Fake
 
 
 def test_info_returns_the_places_of_snapshots(rig: Rig, ssod: FakeSsod) -> None:
-    snapshots = {"places": [], "sentence": "no place has a snapshot"}
+    snapshots = {"places": [], "sentence": "no place has a snapshot", "loss": None}
     ssod.overrides["GET /v1/status"] = ssod.get_status() | {"snapshots": snapshots}
     assert rig.run("server_info")["snapshots"] == snapshots
 
@@ -109,7 +109,7 @@ def test_info_returns_the_server_status_unchanged(rig: Rig, ssod: FakeSsod) -> N
 
 def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) -> None:
     """The last known servers are not returned as the current ones."""
-    database = {"reachable": False, "kind": "postgresql", "detail": "away", "schema_fits": None}
+    database = {"reachable": False, "kind": "postgresql", "detail": "away", "schema_fits": None, "collation_problem": None, "newest_snapshot": None}
     ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     info = rig.run("server_info")
     assert info["servers"] is None

@@ -110,4 +110,4 @@ def test_the_newest_backup_comes_last() -> None:
     }
     backups = secret_backups(list(metadata), list(metadata.values()))
     assert [backup["path"] for backup in backups] == ["/backup/c.age", "/backup/b.age", "/backup/a.age"]
-    assert backups[-1] == {"path": "/backup/a.age", "made_at": "2026-03-01", "sha256": "a", "protection": "passphrase"}
+    assert backups[-1] == {"path": "/backup/a.age", "made_at": "2026-03-01", "sha256": "a", "protection": "passphrase", "key_ids": []}
