@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import sqlite3
+import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -249,6 +250,7 @@ def test_wrong_clock_removes_no_snapshot_and_does_not_change_the_newest(fleet: F
     offset = private_file(tmp_path / "offset", "+0")
 
     def prepare(server: Server) -> None:
+        server.popen = subprocess.Popen  # a forked process would not load the library
         server.authority.issue(server.root, server.name, days=3650)
         server.environment |= {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(offset), "FAKETIME_NO_CACHE": "1"}
         server.environment |= {"FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "NO_FAKE_STAT": "1"}
@@ -262,5 +264,6 @@ def test_wrong_clock_removes_no_snapshot_and_does_not_change_the_newest(fleet: F
         made.append(create(master)[0])
         fetched = ssoctl("snapshot", "fetch", share, "--output", tmp_path / "got", "--json")
         assert json.loads(fetched.stdout)["source"] == str(share / made[-1])
+        wait_for(lambda: "clock" in master.log.read_text(), "the master has noticed the jump")
     assert sorted(made) != made
     assert set(os.listdir(share)) & set(os.listdir(master.root / "snapshots")) >= set(made)

@@ -27,6 +27,7 @@ from ssod.core.snapshot_loss import Loss
 from ssod.core.snapshots import SnapshotName, parse_snapshot_name
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, InvalidValue, WrongPassphrase
 from ssod.secret.backup import BackupDecryptionKey
+from ssod.snapshots.census import take_census
 from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
 from ssod.snapshots.fetch import fetch_snapshot
 from ssod.snapshots.file import About, SnapshotFileWriter, check_snapshot
@@ -146,6 +147,17 @@ def test_snapshot_from_a_wrong_clock_is_not_taken_for_the_newest(place: Path) ->
     with pytest.raises(InvalidValue, match="dated in the future") as refused:
         fetch_snapshot(Fetch(str(place), str(place.parent / "got"), None, None))
     assert refused.value.conditions == (str(place / name_of_day(4)), str(future))
+
+
+def test_census_of_the_same_rows_never_changes(place: Path) -> None:
+    """Otherwise, an upgrade would look like a loss."""
+    vector = json.loads((Path(__file__).parents[1] / "vectors" / "snapshot-1-census.json").read_text())
+    (file := place / vector["name"]).write_bytes(base64.b64decode(vector["file"]))
+    output = unpack(file, BackupDecryptionKey(identity=vector["identity"]))
+    with create_engine(f"sqlite:///{output}/database.sqlite").connect() as connection:
+        census = take_census(connection)
+    assert census == check_snapshot(BytesIO(file.read_bytes())).about.census
+    assert (sum(census.known), census.missing["config"], sum(census.lacking)) == (8, 1, 1)
 
 
 def put_counted(directory: Path, taken_at: str, counter: int, loss: Loss | None = None) -> Path:

@@ -100,8 +100,9 @@ def main() -> None:
         answer = _refusal(SnapshotFailed(describe_error(error) + (f": {error.filename}" if error.filename else "")))
     except KeyboardInterrupt:  # ssoctl reports it
         sys.exit(130)
-    sys.stdout.buffer.write(msgspec.json.encode(answer))
-    sys.stdout.buffer.flush()
+    with suppress(BrokenPipeError):  # ssod has ended in the meantime
+        sys.stdout.buffer.write(msgspec.json.encode(answer))
+        sys.stdout.buffer.flush()
     # Exit at once. A normal exit would first delete all Python modules.
     os._exit(0)
 
