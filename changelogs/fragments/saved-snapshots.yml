@@ -10,8 +10,5 @@ bugfixes:
   - ssoctl snapshot fetch, ssoctl snapshot unpack - report success only when the files and their names are on the disk.
   - ssod - a snapshot whose rows could not be restored, for example because a key exists twice, no longer counts as saved or displaces a good one.
   - ssod - check every minute that each place still has its newest snapshot, and save it again if it is gone or damaged.
-  - >-
-    ssod - refuse a NUL character in a text also with SQLite, because such a database cannot be restored into PostgreSQL. If an entry has one
-    already, the master makes no snapshots until you write the entry again. Its journal names the entry.
   - backups, dumps, shares, exports and certificates - sync the files and their directories before reporting success, also on the control node.
   - ssod - a wrong clock removes no snapshot, and does not change which one is the newest.

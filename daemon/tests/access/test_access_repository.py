@@ -67,7 +67,12 @@ def test_disabling_sso_again_keeps_the_first_time(repository: AccessRepository) 
     assert repository.read_policy().disabled_at is None
 
 
-def test_principal_that_the_database_cannot_store_is_an_input_error(repository: AccessRepository) -> None:
-    with pytest.raises(InvalidValue, match="cannot be kept by the SSO database"):
+def test_principal_that_the_database_cannot_store_is_an_input_error(repository: AccessRepository, database: Database) -> None:
+    """PostgreSQL cannot store a NUL character, and SQLite can."""
+    if database.dialect_name == "postgresql":
+        with pytest.raises(InvalidValue, match="cannot be kept by the SSO database"):
+            repository.replace_role_members("sso_auditor", ["user:a\0b"])
+        assert repository.read_policy().members == {}
+    else:
         repository.replace_role_members("sso_auditor", ["user:a\0b"])
-    assert repository.read_policy().members == {}
+        assert repository.read_policy().members == {"sso_auditor": {"user:a\0b"}}

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 from postgres import Postgres
-from servers import IDENTITY, Fleet, Server
+from servers import Fleet, Server
 from snapshot_fixtures import (
     NEXT_SNAPSHOT,
     create,
@@ -209,20 +209,6 @@ def test_file_that_is_deleted_cut_off_or_damaged_later_is_saved_again(fleet: Fle
     assert places_of(master)[str(share)]["unsaved_seconds"] is not None
     (tmp_path / "unmounted").rename(share)
     wait_until_saved(master, str(share))
-
-
-def test_no_request_stores_a_nul_that_would_stop_the_snapshots(fleet: FleetFactory) -> None:
-    master = fleet("m1", prepare=with_snapshots())["m1"]
-    fill(master)
-    backup = master.ok("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]})["backup"]
-    for method, path, body in [
-        ("PUT", "/v1/applications/x", {"description": "a\0"}),
-        ("PUT", f"{PEOPLE}/mappings/user:a", {"external_id": "a\0"}),
-        ("POST", "/v1/master/pause", {"reason": "a\0"}),
-        ("POST", "/v1/secret/backup/verify", {"backup": backup, "identity": str(IDENTITY), "place": "a\0"}),
-    ]:
-        assert master.call(method, path, body)[0] == 422, path
-    create(master)
 
 
 def test_status_warns_of_a_changed_collation_until_its_repair(fleet: FleetFactory, postgres: Postgres) -> None:

@@ -108,20 +108,6 @@ class ConnectionLost(DatabaseUnavailable):
     """An existing connection was lost. The database itself may still work."""
 
 
-def _unstorable_text_error() -> InvalidValue:
-    return InvalidValue(
-        "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
-    )
-
-
-def _refuse_nul(_connection: Connection, _cursor: object, _statement: str, parameters: Any, context: Any, _many: bool) -> None:
-    """SQLite would store a NUL character, but its snapshots could then not be restored into PostgreSQL."""
-    if context is not None and (context.isinsert or context.isupdate):
-        rows = parameters if isinstance(parameters, list) else [parameters]
-        if any(isinstance(value, str) and "\0" in value for row in rows for value in row):
-            raise _unstorable_text_error()
-
-
 class Database:
     def __init__(self, engine: Engine, instance: DaemonInstance | None = None) -> None:
         """`instance` identifies this running ssod, so that another one with the same server name cannot act as the master. If
@@ -140,8 +126,6 @@ class Database:
         self._own_environments: Callable[[], frozenset[str]] = frozenset
         # After an error or a new connection, this may be another database than before.
         self._may_be_replaced = True
-        if self.dialect_name == "sqlite":
-            event.listen(engine, "before_cursor_execute", _refuse_nul)
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
@@ -235,7 +219,9 @@ class Database:
         except IntegrityError:  # another transaction has created or deleted the same row
             raise VersionConflict("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
-            raise _unstorable_text_error() from None
+            raise InvalidValue(
+                "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
+            ) from None
         except SQLAlchemyError as error:
             raise self._handle_failure(error) from None
 

@@ -1,4 +1,4 @@
-"""Checks that the rows of a snapshot fit into a new database, whether that is SQLite or PostgreSQL.
+"""Checks that the rows of a snapshot fit into a new database.
 
 A database with a damaged index, or one that somebody has changed by hand, can have rows that break its own rules.
 """
@@ -9,7 +9,7 @@ from functools import cache
 from typing import Annotated, Any
 
 import msgspec
-from sqlalchemy import JSON, BigInteger, Column, Integer, PrimaryKeyConstraint, String, Table, UniqueConstraint
+from sqlalchemy import JSON, Column, PrimaryKeyConstraint, Table, UniqueConstraint
 
 from ssod.db.copy import TABLES_IN_COPY_ORDER
 from ssod.snapshots.content import Rows, Start
@@ -48,8 +48,6 @@ class RowCheck:
             rows = _decoder(table).decode(line.rows)
         except msgspec.ValidationError:
             raise _find_unfit_value(table, line) from None
-        if b"\\u0000" in bytes(line.rows) and any(isinstance(each, str) and "\0" in each for row in rows for each in row):
-            raise _find_unfit_value(table, line)
         indexes = [line.columns.index(column.name) for column in _key_columns(table)]
         statement = f'INSERT INTO "{table.name}" VALUES ({", ".join("?" * len(indexes))})'  # noqa: S608  our own tables
         self._keys.executemany(statement, ([row[index] for index in indexes] for row in rows))
@@ -98,16 +96,12 @@ def _decoder(table: Table) -> msgspec.json.Decoder[Any]:
 
 
 def _value_type(column: Column[Any]) -> Any:
-    """What PostgreSQL accepts in this column. SQLite accepts more."""
+    """Sizes and characters are not checked: a row that only SQLite can store comes from SQLite, and can be restored there."""
     if isinstance(column.type, JSON):
         return Any
     kind: Any = column.type.python_type
     if column.name == "one":  # the schema's only kind of CHECK constraint
         kind = Annotated[int, msgspec.Meta(ge=1, le=1)]
-    elif isinstance(column.type, String):
-        kind = Annotated[str, msgspec.Meta(max_length=column.type.length)]
-    elif isinstance(column.type, Integer) and not isinstance(column.type, BigInteger):
-        kind = Annotated[int, msgspec.Meta(ge=-(1 << 31), lt=1 << 31)]
     return kind | None if column.nullable else kind
 
 
@@ -117,9 +111,7 @@ def _find_unfit_value(table: Table, line: Rows) -> UnfitRow:
         key = [values[column.name] for column in table.primary_key]
         for column in table.columns:
             try:
-                value = msgspec.convert(values[column.name], _value_type(column))
+                msgspec.convert(values[column.name], _value_type(column))
             except msgspec.ValidationError:
-                return UnfitRow(table, f"has a row whose {column.name} is missing, too large, or of the wrong type", key)
-            if isinstance(value, str) and "\0" in value:
-                return UnfitRow(table, f"has a row whose {column.name} contains a NUL character", key)
+                return UnfitRow(table, f"has a row whose {column.name} is missing or of the wrong type", key)
     return UnfitRow(table, "has a row that does not fit the schema", ())

@@ -90,7 +90,8 @@ def test_unknown_server_names_are_refused(rig: Rig, ssod: FakeSsod, check: bool)
 
 def test_unreachable_database_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """An unknown list of servers must not look like a list of servers that all hold the secret."""
-    database = {"reachable": False, "kind": "postgresql", "detail": "db1 refuses the connection", "schema_fits": None, "collation_problem": None, "newest_snapshot": None}
+    database = {"reachable": False, "kind": "postgresql", "detail": "db1 refuses the connection", "schema_fits": None}
+    database |= {"collation_problem": None, "newest_snapshot": None}
     ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     result = rig.run("master_secret_distribution")
     assert result["problem"] == "database-unavailable"
