@@ -17,7 +17,7 @@ from ssod.common.ports import LedgerRequest
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord, cancel_revocation_record, sign_ledger_records
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db.records import Certificate
-from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMaster, RevocationNotFound
+from ssod.errors import ActivationRefused, DatabaseRolledBack, DatabaseUnavailable, NoKeyring, NotMaster, RevocationNotFound
 from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -543,9 +543,9 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
         new = await timeline.rotate(m1)
         for statement in ("DELETE FROM backup", "DELETE FROM master_key", "UPDATE environment SET id = 'x', current_key_id = NULL"):
             timeline.sql(statement)
-        await m1.secret.generate(ADMIN)
+        with pytest.raises(DatabaseUnavailable, match="has another environment"):
+            await m1.secret.generate(ADMIN)
         timeline.stop("m1")
-        (world.root / f"m1.sealed.{new.hex()}").replace(world.root / "m1.sealed")
         timeline.restore_database(night)
         m1 = await timeline.start("m1")
         assert (m1.node.key_id, m1.node.view.rollback.undoes_rotation) == (new.hex(), True)

@@ -17,11 +17,11 @@ from ssod.core.ha.state import ServerHaState
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.wiring import Services
+from ssod.db.ledger_file import LEDGER_FILE, SEALED_KEYRING_FILE
 from ssod.node.clock_monitor import ClockMonitor
 from ssod.node.context import ServiceContext
 from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
-from ssod.node.ledger_file import LEDGER_FILE, SEALED_KEYRING_FILE
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate

@@ -12,8 +12,8 @@ from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_re
 from ssod.core.ha.own_environment import own_environments
 from ssod.core.ha.rollback import Rollback, find_lost_revocations, find_rollback_losses, ledger_from_keyring, required_key_ids
 from ssod.core.ha.state import Mastership
+from ssod.db.ledger_file import LEDGER_READ_ERRORS, read_ledgers, write_ledgers
 from ssod.db.records import Environment, StoredLedger
-from ssod.node.ledger_file import LEDGER_READ_ERRORS, read_ledgers, write_ledgers
 from ssod.node.state import Node
 
 # After this time (seconds), a slow write continues in the background, so that the master can confirm its mastership.

@@ -16,6 +16,7 @@ from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import Environment
+from ssod.db.refill import epoch_after_restore
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
@@ -27,22 +28,8 @@ from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, V
 from ssod.schemas.base import format_timestamp
 from ssod.schemas.recovery import DumpContent, OldVersionReport
 
-# The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
-# often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
-# After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
-EPOCH_INCREASE_AFTER_RESTORE = 1_000_000
-MAX_EPOCH = 2**31 - 1
-
 # A function that encrypts a value again for its new place. A value can be decrypted only in the place for which it was encrypted.
 ReEncryptForNewPlace = Callable[[ValuePlace, ValuePlace, bytes], bytes]
-
-
-def epoch_after_restore(*known: int) -> int:
-    """Raises RestoreRefused."""
-    epoch = max(known) + EPOCH_INCREASE_AFTER_RESTORE
-    if epoch > MAX_EPOCH:
-        raise RestoreRefused("the epoch cannot be raised any further")
-    return epoch
 
 
 class ValueCountByAppAndKey(NamedTuple):

@@ -57,7 +57,7 @@ def migrate(
         settings = load_config(config)
         target_config = settings.database
         with translate_database_errors():
-            from ssod.node.own_database import require_own_database
+            from ssod.db.own_database import require_own_database
 
             require_own_database(settings, exists_elsewhere=existing)
     else:

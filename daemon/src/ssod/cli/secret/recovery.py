@@ -192,7 +192,7 @@ def _read_principal_renames(file: Path) -> dict[str, str]:
 
 
 def read_ledger_option(file: Path) -> list[Ledger]:
-    from ssod.node.ledger_file import LEDGER_READ_ERRORS, read_ledgers
+    from ssod.db.ledger_file import LEDGER_READ_ERRORS, read_ledgers
 
     try:
         return read_ledgers(file.resolve(strict=True))

@@ -33,8 +33,8 @@ def restore(
     """Fill this server's SSO database from a dump, in one transaction. restore_database.yml runs this as the user of ssod."""
     from ssod.core.ha.own_environment import own_environments
     from ssod.db.engine import create_database_engine
-    from ssod.node.ledger_file import LEDGER_FILE, LEDGER_READ_ERRORS, read_ledgers, write_ledgers
-    from ssod.recovery.refill import Refill, check_dump, refill_database, set_damaged_sqlite_aside
+    from ssod.db.ledger_file import LEDGER_FILE, LEDGER_READ_ERRORS, read_ledgers, write_ledgers
+    from ssod.db.refill import Refill, check_dump, refill_database, set_damaged_sqlite_aside
 
     settings, own = load_config(config), []
     state, url = Path(settings.server.state_directory), settings.database.url

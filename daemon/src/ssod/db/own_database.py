@@ -12,8 +12,8 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.own_environment import foreign_database_error, own_environments
 from ssod.db import schema as t
 from ssod.db.engine import create_database_engine
+from ssod.db.ledger_file import LEDGER_FILE, LEDGER_READ_ERRORS, SEALED_KEYRING_FILE, read_ledgers
 from ssod.errors import DatabaseSchemaRefused
-from ssod.node.ledger_file import LEDGER_FILE, LEDGER_READ_ERRORS, SEALED_KEYRING_FILE, read_ledgers
 
 
 def require_own_database(config: Config, *, exists_elsewhere: bool = False) -> None:

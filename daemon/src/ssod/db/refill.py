@@ -20,7 +20,6 @@ from ssod.db.dump import find_tables, write_dump
 from ssod.db.environment import read_environment
 from ssod.db.schema_version import read_stored_schema_version
 from ssod.errors import NoMasterSecret, RestoreRefused
-from ssod.recovery.repository import epoch_after_restore
 from ssod.schemas.applications import ChangeKind
 from ssod.system.disk import sync_name
 
@@ -30,6 +29,11 @@ _DROP_FUNCTIONS = "DROP FUNCTION IF EXISTS ssod_note_roster, ssod_note_epoch"
 # Each attempt to lock the tables ends before PostgreSQL looks for a deadlock with a server's transaction.
 LOCK_ATTEMPT_MILLISECONDS = 500
 LOCK_TIMEOUT_SECONDS = 60.0
+# The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
+# often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
+# After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
+EPOCH_INCREASE_AFTER_RESTORE = 1_000_000
+MAX_EPOCH = 2**31 - 1
 
 
 class Refill(NamedTuple):
@@ -43,6 +47,14 @@ class Refill(NamedTuple):
 class Refilled(NamedTuple):
     epoch: int
     has_saved: bool
+
+
+def epoch_after_restore(*known: int) -> int:
+    """Raises RestoreRefused."""
+    epoch = max(known) + EPOCH_INCREASE_AFTER_RESTORE
+    if epoch > MAX_EPOCH:
+        raise RestoreRefused("the epoch cannot be raised any further")
+    return epoch
 
 
 def check_dump(dump: Engine, ledgers: list[Ledger]) -> Ledger:
