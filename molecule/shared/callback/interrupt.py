@@ -58,6 +58,8 @@ class CallbackModule(CallbackBase):
         line = f"{self._changed_by} | {task.get_name()}"
         killed = self._file.read_text(encoding="utf-8").splitlines() if self._file.exists() else []
         if line in killed:
+            if self._after_every_change:  # a task that changes in every run is one point, and not one for each task after it
+                self._changed_by = ""
             return
         with self._file.open("a", encoding="utf-8") as file:
             file.write(line + "\n")
