@@ -29,7 +29,8 @@
     - name: Move them there
       ansible.builtin.shell: |
         set -eu
-        find {{ _sso_carry.from | ansible.builtin.quote }} -type f -exec {{ 'cp' if _sso_carry.copies | default(false) else 'mv' }} --target-directory="$place" {} +
+        find {{ _sso_carry.from | ansible.builtin.quote }} -type f \
+          -exec {{ 'cp' if _sso_carry.copies | default(false) else 'mv' }} --target-directory="$place" {} +
         chown --recursive --reference="$place" "$place"
         ls "$place"
       environment:

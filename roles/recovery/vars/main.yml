@@ -68,7 +68,7 @@ _sso_proof_limits:
 _sso_proof_properties: "{{ _sso_sandbox + _sso_handed_over + _sso_proof_limits + ([] if _sso_proved_engine == 'snapshot' else _sso_backup_handed_over) }}"
 # The directory on the control node that gets the files of a proof. Usually there is none.
 _sso_kept_in: ""
-_sso_prover_with_rclone: "PATH=$PATH:{{ _sso_scratch }}/rclone/usr/bin {{ _sso_prover }}"
+_sso_scratch_rclone: "{{ _sso_scratch }}/rclone/usr/bin"
 _sso_proof_input: "{{ _sso_fetched.file if _sso_proved_engine == 'snapshot' else _sso_scratch ~ '/dump' }}"
 
 # What `ssoctl snapshot fetch` has said about the snapshot in the scratch place. Empty if it has refused.

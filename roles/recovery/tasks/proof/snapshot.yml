@@ -37,7 +37,7 @@
 
     - name: Fetch the snapshot, and check it
       ansible.builtin.shell: >-
-        {{ _sso_prover_with_rclone }} snapshot fetch --json --output={{ _sso_scratch }}/fetched
+        PATH=$PATH:{{ _sso_scratch_rclone }} {{ _sso_prover }} snapshot fetch --json --output={{ _sso_scratch }}/fetched
         {{ '--rclone-config=' ~ _sso_credentials_on_host ~ '/rclone.conf' if _sso_needs_rclone else '' }}
         {{ '--environment-id=' ~ _sso_opened_environment | ansible.builtin.quote if _sso_opened_environment else '' }}
         -- {{ _sso_source_here | ansible.builtin.quote }}

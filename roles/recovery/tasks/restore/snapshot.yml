@@ -17,7 +17,8 @@
 
     - name: List the snapshots on this host and in its places
       ansible.builtin.shell: >-
-        {{ _sso_prover_with_rclone }} snapshot find --json {{ '--rclone-config=' ~ _sso_credentials_on_host ~ '/rclone.conf' if _sso_needs_rclone else '' }}
+        PATH=$PATH:{{ _sso_scratch_rclone }} {{ _sso_prover }} snapshot find --json
+        {{ '--rclone-config=' ~ _sso_credentials_on_host ~ '/rclone.conf' if _sso_needs_rclone else '' }}
         -- {{ _sso_sources | map('ansible.builtin.quote') | join(' ') }}
       register: __sso_listed
       changed_when: false
@@ -28,7 +29,8 @@
 
 - name: Choose the snapshot
   ansible.builtin.set_fact:
-    _sso_chosen: "{{ dict(_sso_listing | map(attribute='inventory_hostname') | zip(_sso_lists)) | holdfast.sso._snapshot_to_restore(sso_snapshot, _sso_restore) }}"
+    _sso_chosen: >-
+      {{ dict(_sso_listing | map(attribute='inventory_hostname') | zip(_sso_lists)) | holdfast.sso._snapshot_to_restore(sso_snapshot, _sso_restore) }}
     _sso_bad_copies: []
   vars:
     _sso_listing: "{{ _sso_restore.snapshot_hosts | map('extract', hostvars) | selectattr('__sso_listed.stdout', 'defined') }}"
