@@ -73,5 +73,4 @@
     - name: Test every server, and report
       ansible.builtin.include_role:
         name: holdfast.sso.recovery
-        tasks_from: restore/finish
-      when: not ansible_check_mode
+        tasks_from: "restore/{{ 'report' if ansible_check_mode else 'finish' }}"

@@ -45,6 +45,9 @@ def test_emptied_database_gets_another_copy_if_one_is_bad_and_no_server_restarts
     for options in ((), ("--check",), ("--limit", "plain")):
         refusal = env.run_failing_playbook("site", *options)
         assert ("run restore_database.yml" in refusal.text, refusal.changed) == (True, 0)
+    (wrong := env.state / "wrong-passphrase").touch(mode=0o600)
+    wrong.write_text("of another environment")
+    assert f"{wrong} does not open it" in env.run_failing_playbook("restore_database", "-e", f"sso_backup_passphrase_file={wrong}").text
     run = env.run_playbook("restore_database")
     assert f"restored the snapshot server standby/{name}" in run.text
     assert f"WARNING: server first/{name} is refused: it was altered" in run.text
@@ -75,6 +78,7 @@ def test_snapshot_without_the_vanished_values_is_not_taken_silently(env: Environ
     save(env, "before the wrong script")
     env.sql(MASTER, "TRUNCATE config, config_value")
     env.ssh(MASTER, "ssoctl snapshot create", check=False)
+    assert "VALUES VANISHED" in env.run_playbook("status").text
     refusal = env.run_failing_playbook("restore_database", *REPLACE)
     (kept,) = set(re.findall(r"to use the last one that has them, add -e sso_snapshot=(\S+\.snapshot)", refusal.text))
     env.run_playbook("restore_database", *REPLACE, "-e", f"sso_snapshot={kept}")

@@ -78,7 +78,7 @@ def test_check_mode_shows_the_snapshot_and_changes_no_file(env: Environment, los
     assert f"applications: 1, configurations: {loss.configurations}, mappings: 0" in run.text
     assert f"changes after {loss.taken_at} would be lost" in run.text
     assert "because the inventory lacks it: first" in run.text
-    assert (run.changed > 0, list_files(env)) == (True, before)
+    assert (run.changed, list_files(env)) == (1, before)
 
 
 def test_database_lost(env: Environment, loss: Loss, report: Report) -> None:
@@ -89,6 +89,8 @@ def test_database_lost(env: Environment, loss: Loss, report: Report) -> None:
         assert {name: read(env, host, name) for name in loss.saved} == loss.saved
         assert env.ssh(host, START_JOB).strip() == "of the job"
     env.wait_until_healthy(["second", "standby", "plain"])
+    environment = env.status("standby")["environment"]
+    assert (environment["backup_place"].partition(":")[0], environment["backup_file"]) == ("standby", "intact")
 
 
 def test_dead_server_is_removed_and_revoked(env: Environment, loss: Loss) -> None:
@@ -123,4 +125,6 @@ def test_killed_restore_is_completed_by_the_next_run(env: Environment, loss: Los
         assert {name: read(env, host, name) for name in loss.saved} == loss.saved
         assert env.server(host)["key_id"] == key_id
     assert [each["name"] for each in env.status("plain")["servers"]] == ["plain", "third"]
+    revoked = env.ssh("third", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl")
+    assert revoked.count("Serial Number") >= len(("first", "second", "standby"))
     env.wait_until_healthy(["third", "plain"])

@@ -46,8 +46,7 @@ def choose_snapshot(found: t.Mapping[str, Fields], wanted: str, plan: Fields) ->
     matching = [name for name in names if any(each.found["name"] == name and _is_wanted(each, wanted) for each in ours)]
     if not matching:
         what = f"sso_snapshot is {wanted}, and there is no such snapshot" if wanted else "no standby and no place has a snapshot"
-        newest = f"The newest one is {names[-1]}" if names else "Name a file or a place in sso_snapshot, or a dump in sso_recover_dump"
-        return {"errors": [f"{what} of this environment. {newest}", *unread]}
+        return {"errors": [f"{what} of this environment. {_offer(ours)}", *unread]}
     name = matching[-1]
     chosen = sorted((each for each in ours if each.found["name"] == name), key=lambda each: (not each.found["complete"], each.host != plan["server"]))
     if not wanted.endswith(".snapshot") and (errors := list(_doubts(chosen, matching, [] if wanted else plan["saved_places"]))):
@@ -58,6 +57,13 @@ def choose_snapshot(found: t.Mapping[str, Fields], wanted: str, plan: Fields) ->
         "previous": next((each for each in reversed(names[: names.index(name)]) if _environment(each) == _environment(name)), ""),
         "copies": [{"host": each.host, "path": each.path, "label": each.label} for each in chosen],
     }
+
+
+def _offer(copies: t.Sequence[Copy]) -> str:
+    if not copies:
+        return "Name a file or a place in sso_snapshot, or a dump in sso_recover_dump"
+    newest = max((each.found for each in copies), key=lambda found: found["order"])
+    return f"The last one from before values vanished is {newest['loss']['kept']}" if newest["loss"] else f"The newest one is {newest['name']}"
 
 
 def _doubts(chosen: t.Sequence[Copy], matching: t.Sequence[str], saved_places: t.Sequence[Fields]) -> t.Iterator[str]:

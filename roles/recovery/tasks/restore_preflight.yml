@@ -39,13 +39,10 @@
       vars:
         _sso_kept_in: "{{ '' if ansible_check_mode else _sso_restore_dir }}"
 
+# In check mode, the last play shows this.
 - name: Show what is restored
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-  vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'restore.txt.j2') }}"
-  changed_when: ansible_check_mode
-  run_once: true
+  ansible.builtin.import_tasks: restore/report.yml
+  when: not ansible_check_mode
 
 - name: Name the server that fills the database
   ansible.builtin.group_by:

@@ -6,6 +6,8 @@
     mode: "0644"
     directory_mode: "0755"
   diff: false
+  register: __sso_wheels_copied
+  changed_when: __sso_wheels_copied is changed and not _sso_is_scratch
   # The role recovery needs its temporary ssod in check mode too.
   when: not ansible_check_mode or _sso_is_scratch
 
@@ -19,4 +21,4 @@
     INTERPRETER: "{{ _sso_platform.python_executable }}"
     INSTALL_FROM: "{{ sso_install_from }}"
     INDEX_URL: "{{ sso_index_url | default('', true) }}"
-  changed_when: true
+  changed_when: not _sso_is_scratch

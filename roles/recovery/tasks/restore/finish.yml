@@ -19,6 +19,12 @@
 - name: Repair the database with the ledgers of all servers
   ansible.builtin.import_tasks: restore/repair.yml
 
+# The restored record may name a file that was lost with its host.
+- name: Make sure that the master has a verified backup of the master secret
+  ansible.builtin.include_role:
+    name: holdfast.sso.master
+    tasks_from: backup
+
 - name: Let every server that answers encrypt and decrypt a test value
   holdfast.sso.server_info:
     everywhere: true
@@ -63,10 +69,7 @@
       changed_when: false
 
     - name: Report
-      ansible.builtin.debug:
-        msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-      vars:
-        _sso_table: "{{ lookup('ansible.builtin.template', 'restore.txt.j2') }}"
+      ansible.builtin.import_tasks: restore/report.yml
 
     - name: Record that the restore is complete
       ansible.builtin.file:

@@ -57,9 +57,11 @@
 - name: Refuse a snapshot that has no good copy
   holdfast.sso.refuse:
     heading: the restore was refused, and nothing was changed
-    reasons: >-
-      {{ hostvars[_sso_restore.server]._sso_bad_copies + _sso_chosen.warnings
-         + (['to use the one before it, add -e sso_snapshot=' ~ _sso_chosen.previous] if _sso_chosen.previous else []) }}
+    reasons: "{{ _sso_reasons + _sso_chosen.warnings + [_sso_other_key if _sso_reasons | join is search('another passphrase') else _sso_older] }}"
+  vars:
+    _sso_reasons: "{{ hostvars[_sso_restore.server]._sso_bad_copies }}"
+    _sso_other_key: "{{ sso_backup_passphrase_file }} does not open it: name the right file with -e sso_backup_passphrase_file=FILE"
+    _sso_older: "{{ 'to use the one before it, add -e sso_snapshot=' ~ _sso_chosen.previous if _sso_chosen.previous else '' }}"
   run_once: true
   when: hostvars[_sso_restore.server]._sso_opened_copy is undefined
 

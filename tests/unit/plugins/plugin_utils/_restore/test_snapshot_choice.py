@@ -62,6 +62,7 @@ def test_snapshot_that_lacks_values_must_be_named() -> None:
     for wanted in ("", "server m1"):
         assert f"has them, add -e sso_snapshot={name(1)}" in choose(wanted, m1=files)["errors"][1]
     assert choose(name(2), m1=files)["errors"] == []
+    assert choose("mistyped.snapshot", m1=files)["errors"][0].endswith(f"before values vanished is {name(1)}")
 
 
 def test_dead_place_is_a_warning_unless_it_has_a_newer_snapshot() -> None:
