@@ -52,6 +52,34 @@ _python() {
   _pytest "python$1-daemon" -m "not slow"
 }
 
+# _use_database_programs PACKAGE...: install them in $PROGRAMS until this part ends. PostgreSQL does not run as root, so all may read them.
+_use_database_programs() {
+  local package
+  PROGRAMS=$(mktemp -d)
+  trap 'rm -rf "$PROGRAMS"' EXIT
+  chmod 755 "$PROGRAMS"
+  for package in "$@"; do
+    step "install $package" micromamba create --yes --prefix "$PROGRAMS/${package%=*}" --override-channels -c conda-forge "$package"
+  done
+  export HOLDFAST_POSTGRESQL=$PROGRAMS/postgresql/bin
+}
+
+# The versions are those of docs/operations/requirements.md.
+_oldest_databases() {
+  local own
+  _use_database_programs postgresql=14 sqlite=3.34.0
+  # Python's own SQLite comes second. It supplies the functions that Python cannot be loaded without, and that ssod does not call.
+  own=$(python -c 'import sqlite3; print(next(line.split()[-1] for line in open("/proc/self/maps") if "libsqlite3" in line))')
+  export LD_PRELOAD="$PROGRAMS/sqlite/lib/libsqlite3.so.0 $own"
+  [ "$(python -c 'import sqlite3; print(sqlite3.sqlite_version)')" = 3.34.0 ] || die "this Python does not load SQLite 3.34.0"
+  _pytest oldest_databases-daemon -m "not slow"
+}
+
+_newest_database() {
+  _use_database_programs postgresql=18
+  _pytest newest_database-daemon -m "not slow"
+}
+
 _ruff() { ruff check; }
 
 _mypy() { (cd daemon && mypy); }

@@ -64,6 +64,18 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
     database.dispose()
 
 
+@pytest.mark.since_postgresql(17)
+@pytest.mark.parametrize("no_timeouts", [False, True], ids=["a server or a migration", "a restore"])
+def test_transaction_timeout_of_the_database_ends_no_transaction(postgres: Postgres, no_timeouts: bool) -> None:
+    """A snapshot and a migration are each one transaction, however large the database is."""
+    url = postgres.url()
+    postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET transaction_timeout = '2s'")
+    database = Database(create_database_engine(url, no_timeouts=no_timeouts))
+    with database.consistent_read() as connection:
+        assert connection.scalar(text("SELECT 'done' FROM pg_sleep(2.5)")) == "done"
+    database.dispose()
+
+
 @pytest.mark.parametrize("setting", ["timezone = 'Europe/Berlin'", "datestyle = 'German'"])
 def test_times_are_read_in_utc_whatever_the_database_prefers(postgres: Postgres, setting: str) -> None:
     """PostgreSQL takes the time zone of its host by default, and the status would show local times as UTC."""

@@ -211,9 +211,8 @@ def test_file_that_is_deleted_cut_off_or_damaged_later_is_saved_again(fleet: Fle
     wait_until_saved(master, str(share))
 
 
+@pytest.mark.since_postgresql(15)
 def test_status_warns_of_a_changed_collation_until_its_repair(fleet: FleetFactory, postgres: Postgres) -> None:
-    if int(postgres.value("SHOW server_version_num")) < 150000:
-        pytest.skip("this PostgreSQL does not record the version of a collation")
     postgres.execute("CREATE DATABASE sorted TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en-US' LOCALE 'C'")
     url = make_url(postgres.url()).set(database="sorted").render_as_string(hide_password=False)
     master = fleet("m1", url=url)["m1"]

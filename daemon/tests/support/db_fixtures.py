@@ -8,9 +8,25 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+from needs import find_program
 
 if TYPE_CHECKING:
     from ssod.db.database import Database
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "since_postgresql(MAJOR): left out with older versions, which lack what the test is about")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """These tests do not count as skipped, because `scripts/test databases` runs them with the newest version."""
+    marks = {item: mark for item in items if (mark := item.get_closest_marker("since_postgresql"))}
+    if marks and find_program("postgres"):
+        from postgres import major_version
+
+        left_out = [item for item, mark in marks.items() if major_version() < mark.args[0]]
+        config.hook.pytest_deselected(items=left_out)
+        items[:] = [item for item in items if item not in left_out]
 
 
 @pytest.fixture(params=["sqlite", "postgresql"])

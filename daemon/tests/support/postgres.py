@@ -10,6 +10,7 @@ import itertools
 import os
 import pwd
 import random
+import re
 import shutil
 import signal
 import socket
@@ -17,6 +18,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 import psycopg
@@ -29,13 +31,21 @@ SETTINGS = ("dynamic_shared_memory_type=mmap", "fsync=off", "full_page_writes=of
 
 
 def binaries() -> Path:
-    """The programs of the newest PostgreSQL that Debian has installed, or those on the path."""
+    """The programs in HOLDFAST_POSTGRESQL, or else of the newest PostgreSQL that Debian has installed, or else on the path."""
+    if directory := os.environ.get("HOLDFAST_POSTGRESQL"):
+        return Path(directory)
     found = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"), key=lambda path: int(path.parts[-3]))
     on_path = shutil.which("postgres")
     if found:
         return found[-1].parent
     assert on_path is not None, "no PostgreSQL is installed: apt-get install postgresql"
     return Path(on_path).parent
+
+
+@cache
+def major_version() -> int:
+    described = subprocess.check_output([binaries() / "postgres", "--version"], text=True)  # postgres (PostgreSQL) 17.10 (...)
+    return int(re.split(r"\D", described.split()[2])[0])
 
 
 # Linux gives ports from 32768 on to outgoing connections. A server that listened there could lose its port while it restarts.

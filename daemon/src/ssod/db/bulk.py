@@ -1,4 +1,4 @@
-"""Finds and inserts many rows at once."""
+"""Finds, inserts and deletes many rows at once."""
 
 from collections.abc import Collection, Mapping, Sequence
 from functools import cache
@@ -8,15 +8,18 @@ from sqlalchemy import (
     ARRAY,
     BigInteger,
     Boolean,
+    Column,
     ColumnElement,
     Connection,
     DateTime,
     Integer,
     LargeBinary,
+    Row,
     Select,
     String,
     Table,
     Text,
+    delete,
     func,
     insert,
     literal,
@@ -60,3 +63,14 @@ def _bulk_insert_sql(table: Table) -> str:
     types = [next(name for kind, name in _POSTGRESQL_TYPES.items() if isinstance(column.type, kind)) for column in table.c]
     arrays = ", ".join(f"%b::{name}[]" for name in types)
     return f"INSERT INTO {table.name} ({', '.join(table.c.keys())}) SELECT * FROM unnest({arrays})"  # noqa: S608  our own tables
+
+
+def delete_and_return(connection: Connection, columns: Sequence[Column[Any]], *conditions: Any) -> Sequence[Row[Any]]:
+    """Delete rows of one table, and return these columns of them."""
+    removal = delete(columns[0].table).where(*conditions)
+    if connection.dialect.name == "postgresql":
+        return connection.execute(removal.returning(*columns)).all()
+    # SQLite has RETURNING only since 3.35. It has one writer at a time, so both statements see the same rows.
+    rows = connection.execute(select(*columns).where(*conditions)).all()
+    connection.execute(removal)
+    return rows

@@ -9,95 +9,17 @@ from sqlalchemy import Connection, Engine, Row, Select, event, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
-from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK, HINT_FIX_DATABASE, HINT_RESTORE_DATABASE
 from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.own_environment import foreign_database_error
 from ssod.db import schema as t
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.connections import DbConnectionRegistry
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
+from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
-
-
-def describe_database_error(error: Exception) -> str:
-    """The first line of the driver's message, without the SQL statement."""
-    cause = error.orig if isinstance(error, DBAPIError) else error
-    return str(cause).strip().partition("\n")[0] or type(cause).__name__
-
-
-_WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
-# What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
-# connection could be made, there is no SQLSTATE.
-_DATABASE_ERROR_ADVICE = {
-    "password authentication failed": _WRONG_DB_PASSWORD_ADVICE,
-    "SASL authentication failed": _WRONG_DB_PASSWORD_ADVICE,
-    "no password supplied": _WRONG_DB_PASSWORD_ADVICE,
-    "database.password_file:": f"{_WRONG_DB_PASSWORD_ADVICE}, and let the group ssod read it",
-    "sslrootcert=system:": "install the package ca-certificates, or name the file of the database's CA in sslrootcert",
-    "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
-    "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
-    "search_path": "create the schema, or correct the search_path (docs/reference/configuration.md)",
-    "25006": "if this is the primary, set default_transaction_read_only = off for the database and the role",
-    "53100": "free space on the disk of the database",
-    "pooler shares its sessions": "correct pgbouncer.ini",
-    "unsupported startup parameter": "set ignore_startup_parameters = options in pgbouncer.ini",
-    "no answer to the first query": "if a pooler is in front of PostgreSQL, check that PostgreSQL runs, and that the pool is not full",
-    "too many c": "let the database accept more connections (docs/operations/scaling.md)",
-    "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
-    "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
-    "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
-    "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
-    "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
-    "certificate verify failed": "renew the database's certificate if it has expired, or else correct sslrootcert in the URL",
-    "does not match host name": "give the database a certificate for the host name in the URL",
-    "server does not support SSL": "set ssl = on in postgresql.conf",
-    "certificate authentication failed": "map this host's certificate to the role in pg_ident.conf",
-    "pg_hba.conf": "allow this host in pg_hba.conf",
-    "is not permitted to log in": "give the role LOGIN",
-    "permission denied for database": "grant the role CONNECT on the database",
-    "is not currently accepting connections": "set ALLOW_CONNECTIONS true for the database",
-    "42P01": HINT_RESTORE_DATABASE,
-    "no such table": HINT_RESTORE_DATABASE,
-    "does not exist": f"create or restore what is missing, or correct the URL ({DATABASE_LOST_RUNBOOK})",
-    "failed to resolve host": "repair the DNS, or correct the host name in the URL",
-    "database or disk is full": "free space on the disk of the database",
-    "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
-    "readonly database": "let the user of ssod write to the SQLite file and its directory",
-}
-# The same for errors that can last until ssod is restarted, because it opens a SQLite file only once.
-_DB_ERROR_ADVICE_WITH_RESTART = {
-    "deleted or replaced while in use": f"put the right SQLite file in its place ({DATABASE_LOST_RUNBOOK})",
-    "file is not a database": f"restore the SQLite file ({DATABASE_LOST_RUNBOOK})",
-    "disk image is malformed": f"restore the SQLite file ({DATABASE_LOST_RUNBOOK})",
-}
-
-
-def find_database_error_advice(error: SQLAlchemyError) -> str | None:
-    """What an administrator of the database must do about this error. None if that is not known."""
-    code = getattr(error.orig, "sqlstate", None) if isinstance(error, DBAPIError) else None
-    message = describe_database_error(error)
-    return next(
-        (
-            step
-            for cause, step in (_DB_ERROR_ADVICE_WITH_RESTART | _DATABASE_ERROR_ADVICE).items()
-            if cause == code or cause in message
-        ),
-        None,
-    )
-
-
-def _database_error_next_step(error: SQLAlchemyError) -> str:
-    step = find_database_error_advice(error)
-    if step is None:
-        return HINT_FIX_DATABASE
-    return (
-        f"{step}, then restart ssod"
-        if step in _DB_ERROR_ADVICE_WITH_RESTART.values()
-        else f"{step}; this server then recovers by itself"
-    )
 
 
 class TableLocked(DatabaseUnavailable):
@@ -223,7 +145,7 @@ class Database:
                 "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
             ) from None
         except SQLAlchemyError as error:
-            raise self._handle_failure(error) from None
+            raise find_wrong_statement_error(error) or self._handle_failure(error) from None
 
     def _handle_failure(self, error: SQLAlchemyError) -> DatabaseUnavailable:
         if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
@@ -242,7 +164,7 @@ class Database:
         lost = isinstance(error, DBAPIError) and error.connection_invalidated
         return (ConnectionLost if lost else DatabaseUnavailable)(
             f"the SSO database cannot be used: {describe_database_error(error)}",
-            next_step=_database_error_next_step(error),
+            next_step=database_error_next_step(error),
         )
 
     def _on_transaction_success(self, connection: Any) -> None:

@@ -4,7 +4,7 @@ import hashlib
 from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, Table, delete, exists, select
+from sqlalchemy import ColumnElement, Connection, Table, exists, select
 
 from ssod.applications.repository import read_live_application
 from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
@@ -22,6 +22,7 @@ from ssod.core.history import (
 from ssod.core.limits import MAX_HISTORY_VERSIONS
 from ssod.db import schema as t
 from ssod.db.applications import parse_application
+from ssod.db.bulk import delete_and_return
 from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_entries
 from ssod.db.environment import lock_environment
@@ -169,8 +170,9 @@ class HistoryRepository(Repository):
                 if not include_current:
                     raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
                 deleted = history.delete_entries(entry.kind, live)
-            removal = delete(t.old_version).where(entry.in_table(t.old_version), _OLD.version.in_([*versions, *deleted]))
-            destroyed = sorted({*connection.scalars(removal.returning(_OLD.version)), *deleted})
+            wanted = _OLD.version.in_([*versions, *deleted])
+            removed = delete_and_return(connection, [_OLD.version], entry.in_table(t.old_version), wanted)
+            destroyed = sorted({*(row.version for row in removed), *deleted})
             history.record_for_old_versions(entry.kind, entry.name, "destroy", destroyed)
             return destroyed
 

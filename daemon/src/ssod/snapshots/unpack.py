@@ -15,9 +15,9 @@ from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
 from ssod.db.copy import TABLES_IN_COPY_ORDER
-from ssod.db.database import describe_database_error
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import read_environment
+from ssod.db.error_advice import describe_database_error
 from ssod.db.migrations import upgrade_in_transaction
 from ssod.db.snapshot_notes import put_checkpoint, put_mark
 from ssod.errors import (

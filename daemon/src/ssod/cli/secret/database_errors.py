@@ -11,11 +11,14 @@ def translate_database_errors() -> Iterator[None]:
     """After each of these errors, the transaction was rolled back."""
     from sqlalchemy.exc import DBAPIError, OperationalError, SQLAlchemyError
 
-    from ssod.db.database import describe_database_error, find_database_error_advice
+    from ssod.db.error_advice import describe_database_error, find_database_error_advice, find_wrong_statement_error
     from ssod.errors import ConfigurationRefused, SsodError
 
     try:
-        yield
+        try:
+            yield
+        except SQLAlchemyError as error:
+            raise find_wrong_statement_error(error) or error from None
     except OperationalError as error:
         raise TemporaryError(
             f"the SSO database cannot be used: {describe_database_error(error)}; nothing was changed",

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, bindparam, select, update
 
 from ssod.core.rights import Verdict
+from ssod.db.bulk import delete_and_return
 from ssod.db.pagination import Key, KeyedRow, attach_field_values
 from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import SERVERS, SSO_SWITCH, Columns, Envelopes, SignedTable
@@ -95,7 +96,7 @@ def sign_rows_as_they_are(connection: Connection, table: SignedTable, rows: Sequ
 
 def delete_signed_rows(connection: Connection, table: SignedTable, *conditions: Any) -> int:
     """Delete rows, and withdraw their rights. Returns their number."""
-    rows = connection.execute(table.table.delete().where(*conditions).returning(table.table)).all()
+    rows = delete_and_return(connection, list(table.table.columns), *conditions)
     for row in rows:
         signer_of(connection).delete(table, row._mapping)
     return len(rows)
