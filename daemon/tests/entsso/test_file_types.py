@@ -430,3 +430,28 @@ def test_no_configuration_of_a_running_server_is_lost() -> None:
         {"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}},
         [],
     )
+
+
+_ONE_ENTRY = EXPORT.format('<add key="City" value="Tromsø" />')
+_SERVER_EXPORT = {"format": "holdfast original 1", "applications": [{"name": "Tromsø", "fields": [], "configurations": {}}]}
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        encrypt(_ONE_ENTRY),
+        encrypt(DECLARED.format("utf-8") + _ONE_ENTRY),
+        base64.encodebytes(base64.b64decode(encrypt(_ONE_ENTRY))).strip(),
+        encrypt(_ONE_ENTRY).decode().encode("utf-16"),
+        _ONE_ENTRY.encode(),
+        SETTINGS.encode("utf-16"),
+        (DECLARED.format("utf-8") + APPLICATION.format("<!-- ø --><description><![CDATA[ø]]></description>")).encode(),
+        json.dumps(_SERVER_EXPORT, ensure_ascii=False).encode(),
+    ],
+    ids=["encrypted", "encrypted with a declaration", "in lines", "encrypted in UTF-16", "snap-in", "BTDF", "ssomanage", "server"],
+)
+def test_file_that_is_cut_off_anywhere_is_refused_as_cut_off(content: bytes) -> None:
+    assert parse(content).applications
+    for length in range(36, len(content)):
+        with pytest.raises(InvalidEntssoFile, match="cut off"):
+            parse(content[:length])

@@ -4,10 +4,16 @@ import codecs
 import re
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element, TreeBuilder  # defusedxml parses the XML
-from xml.parsers.expat.errors import messages
+from xml.parsers.expat.errors import (
+    XML_ERROR_NO_ELEMENTS,
+    XML_ERROR_PARTIAL_CHAR,
+    XML_ERROR_UNCLOSED_CDATA_SECTION,
+    XML_ERROR_UNCLOSED_TOKEN,
+    messages,
+)
 
 from ssod.core.text import detect_encoding
-from ssod.entsso.model import InvalidEntssoFile
+from ssod.entsso.model import COPY_AGAIN, InvalidEntssoFile
 
 # The encoding that the XML declares. It is used if the bytes are not UTF-8. `_ALLOWED_CODEC_NAME_PATTERN` has the allowed names,
 # because some of Python's codecs are not for text.
@@ -38,6 +44,7 @@ _FOLD_MARKER_BEFORE_CDATA = re.compile(r"\s*\n[^\S\n]*-\s*<!\[CDATA\[")
 # The tag of the element that stands for a CDATA section. No other element can have it.
 _SYNTHETIC_CDATA_TAG = "!cdata"
 _XML_WHITESPACE = " \t\r\n"
+_ENDS_EARLY_MESSAGES = (XML_ERROR_NO_ELEMENTS, XML_ERROR_UNCLOSED_TOKEN, XML_ERROR_PARTIAL_CHAR, XML_ERROR_UNCLOSED_CDATA_SECTION)
 
 
 class InvalidXml(InvalidEntssoFile):
@@ -54,11 +61,14 @@ def decode_xml_bytes(content: bytes, encoding: str | None = None) -> str:
         return content.decode(detected)
     except UnicodeDecodeError as error:
         line = content.count(b"\n", 0, error.start) + 1
+        ends_in_a_character = error.end == len(content) and error.reason in ("unexpected end of data", "truncated data")
     declared = _XML_DECLARED_ENCODING.match(content.lstrip()[:300])
     name = declared[1].decode() if declared else ""
     # The declaration is the last choice, because it is often wrong. The tool BTDF, for example, always declares UTF-16.
     name = encoding or (name if _ALLOWED_CODEC_NAME_PATTERN.fullmatch(name) else "")
     if mark or detected != "utf-8" or not name:
+        if ends_in_a_character:
+            raise InvalidEntssoFile(f"it is cut off within a character of {detected.upper()}", COPY_AGAIN)
         raise InvalidEntssoFile(
             f"line {line} is not text in {detected.upper()}",
             "save the file as UTF-8, or name its code page, such as --encoding cp1252",
@@ -126,6 +136,11 @@ def _parse_xml_strictly(text: str, line_offset: int) -> Element:
         ) from None
     except ParseError as error:
         line, column = error.position
+        if messages.get(error.code) in _ENDS_EARLY_MESSAGES:
+            raise InvalidXml(
+                f"line {line + line_offset}: it is cut off, or an element, a comment or a quotation is not closed",
+                f"{COPY_AGAIN}, or close what is open",
+            ) from None
         # Write a message of our own, because the parser's message can quote a part of a value.
         raise InvalidXml(
             f"line {line + line_offset}, column {column + 1}: it is not XML ({messages.get(error.code, 'not well-formed')})",

@@ -26,6 +26,9 @@ KNOWN_ENTSSO_FLAGS = frozenset(
     }
 )
 
+# The next step for a file that is cut off.
+COPY_AGAIN = "copy the whole file again, or export it again"
+
 
 class InvalidEntssoFile(Exception):
     """A file cannot be used. The message says why, and never quotes a value."""

@@ -10,7 +10,7 @@ import msgspec
 
 from ssod.entsso import btdf_settings
 from ssod.entsso.lenient_xml import parse_xml
-from ssod.entsso.model import Application, EntssoSetting, InvalidEntssoFile, ParsedEntssoFile
+from ssod.entsso.model import COPY_AGAIN, Application, EntssoSetting, InvalidEntssoFile, ParsedEntssoFile
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 
 SERVER_EXPORT_FILE_KIND = "export of a running server"
@@ -38,8 +38,10 @@ def parse_server_export(text: str) -> ParsedEntssoFile:
     """Read the output of the script. Raises InvalidEntssoFile."""
     try:
         export = msgspec.json.decode(text, type=_EntssoServerExport)
-    except MSGSPEC_DECODE_ERRORS:
+    except MSGSPEC_DECODE_ERRORS as error:
         # Drop the original error, because it may quote the content.
+        if str(error) == "Input data was truncated":
+            raise InvalidEntssoFile("it is cut off: the end of its JSON is missing", COPY_AGAIN) from None
         raise InvalidEntssoFile("it is not in the format of export_entsso.ps1", "run the script of this version again") from None
     return ParsedEntssoFile(SERVER_EXPORT_FILE_KIND, tuple(map(_convert_exported_application, export.applications)))
 

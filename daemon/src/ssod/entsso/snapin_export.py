@@ -9,12 +9,14 @@ from itertools import zip_longest
 from xml.etree.ElementTree import Element
 
 from ssod.entsso.lenient_xml import InvalidXml, escape_attribute_whitespace, lowercase_attributes, lowercase_tag_name, parse_xml
-from ssod.entsso.model import Application, EntssoSetting, InvalidEntssoFile, ParsedEntssoFile
+from ssod.entsso.model import COPY_AGAIN, Application, EntssoSetting, InvalidEntssoFile, ParsedEntssoFile
 
 SNAPIN_EXPORT_FILE_KIND = "export of the snap-in"
 SNAPIN_ROOT_TAG_PATTERN = re.compile(r"<\s*SSOApplicationExport\b", re.IGNORECASE)
+_EXPORT_BEGINNING_PATTERN = re.compile(r"<\?xml|<SSOA", re.IGNORECASE)  # fits into the first block
 _DES_BLOCK_BYTES = 8
 _BASE64_PATTERN = re.compile(rb"[A-Za-z0-9+/\s]+={0,2}\s*")
+_BASE64_LINES_PATTERN = re.compile(rb"[A-Za-z0-9+/]{16}[A-Za-z0-9+/=\r\n]*")  # unlike words, which have spaces
 _XML_ENTRY_SEPARATOR = re.compile(r'"\s*/>\s*(?=<add\s+key=")', re.IGNORECASE)
 _KEY_ATTRIBUTE_START = re.compile(r'<add\s+key="', re.IGNORECASE)
 _VALUE_ATTRIBUTE_START = re.compile(r'"\s+value="', re.IGNORECASE)
@@ -77,7 +79,7 @@ def _parse_unescaped_export(text: str) -> list[tuple[str, str]]:
     """
     body = _APPLICATION_DATA_PATTERN.search(text)
     if not body:
-        raise InvalidEntssoFile("it is cut off: the end of SSOApplicationExport is missing", "export it again")
+        raise InvalidEntssoFile("it is cut off: the end of SSOApplicationExport is missing", COPY_AGAIN)
     parts = _XML_ENTRY_SEPARATOR.split(body[1].strip())
     last = parts[-1].rfind('"')
     if not _XML_ENTRY_END_PATTERN.fullmatch(parts[-1], max(last, 0)):
@@ -123,8 +125,15 @@ def _ambiguous_entry_error(entry: str) -> InvalidEntssoFile:
 
 
 def is_encrypted_export(content: bytes) -> bool:
-    """Whether this looks like an encrypted export: base64, with a length that the cipher can have."""
-    return bool(_BASE64_PATTERN.fullmatch(content)) and len(_decode_base64(content) or b"x") % _DES_BLOCK_BYTES == 0
+    """Whether this looks like an encrypted export: base64, with a length that the cipher can have. Raises InvalidEntssoFile if it
+    looks like the beginning of one.
+    """
+    if not _BASE64_PATTERN.fullmatch(content):
+        return False
+    is_whole = len(_decode_base64(content) or b"x") % _DES_BLOCK_BYTES == 0
+    if not is_whole and _BASE64_LINES_PATTERN.fullmatch(content):
+        raise InvalidEntssoFile("it is cut off or is no export: it is base64, but no encrypted export has its length", COPY_AGAIN)
+    return is_whole
 
 
 def _decode_base64(content: bytes) -> bytes | None:
@@ -135,19 +144,22 @@ def _decode_base64(content: bytes) -> bytes | None:
 
 
 def decrypt_3des_export(content: bytes, password: str) -> str:
-    """Decrypt an export, and return its text. Raises InvalidEntssoFile if the password is wrong or the file is damaged. These two
-    cases cannot be distinguished.
-    """
+    """Decrypt an export, and return its text. Raises InvalidEntssoFile if the password is wrong or the file is damaged."""
     from Crypto.Cipher import DES3
     from Crypto.Util.Padding import unpad
 
     # The snap-in uses this weak encryption. Holdfast only reads it.
     key = hashlib.md5(password.encode(), usedforsecurity=False).digest()
     try:
-        cipher = DES3.new(key, DES3.MODE_ECB)
-        text = unpad(cipher.decrypt(_decode_base64(content) or b""), _DES_BLOCK_BYTES).decode("utf-8-sig")
+        padded = DES3.new(key, DES3.MODE_ECB).decrypt(_decode_base64(content) or b"")
     except ValueError:
         raise WrongExportPassword from None
-    if not SNAPIN_ROOT_TAG_PATTERN.search(text[:4000]):
+    # Each block is encrypted by itself. So if the beginning can be read, the password is right.
+    beginning = padded[:16000].decode("utf-8-sig", "replace")
+    if not SNAPIN_ROOT_TAG_PATTERN.search(beginning[:4000]) and not _EXPORT_BEGINNING_PATTERN.match(beginning):
         raise WrongExportPassword
+    try:
+        text = unpad(padded, _DES_BLOCK_BYTES).decode("utf-8-sig")
+    except ValueError:
+        raise InvalidEntssoFile("it is cut off or damaged: the password decrypts only its beginning", COPY_AGAIN) from None
     return text

@@ -346,6 +346,10 @@ def test_import_decrypts_an_export_of_a_running_server(fake: FakeSsod, ssoctl: S
     assert "configuration ConfigProperties: new, with Pin" in result.out
     assert CANARY not in result.out
     assert "--identity-file" in ssoctl("original", "import", file).err
+    file.write_bytes(file.read_bytes()[:-1])
+    assert "it is cut off or damaged" in ssoctl("original", "import", file, "--identity-file", key).err
+    file.write_bytes(pyrage.encrypt(b"{}", [pyrage.x25519.Identity.generate().to_public()]))
+    assert f"{key} does not decrypt it" in ssoctl("original", "import", file, "--identity-file", key).err
 
 
 @pytest.mark.parametrize("word", ["-listapps", "listApps", "–ListApps", "/listapps"])

@@ -18,7 +18,7 @@ from ssod.cli.secret.backup_keys import AGE_FILE_HEADERS, read_backup_keys
 from ssod.entsso import server_export, snapin_export
 from ssod.entsso.detect import decrypt_snapin_export, parse_entsso_file
 from ssod.entsso.merge import ImportOptions, MergedEntssoFiles
-from ssod.entsso.model import InvalidEntssoFile, ParsedEntssoFile
+from ssod.entsso.model import COPY_AGAIN, InvalidEntssoFile, ParsedEntssoFile
 from ssod.entsso.placeholders import find_placeholder_problem
 from ssod.entsso.principals import DesiredMapping, translate_mappings_and_roles
 from ssod.entsso.ssomanage_xml import parse_minutes
@@ -130,7 +130,9 @@ class EntssoFileReader:
             raise InvalidEntssoFile(
                 f"{self._identity_file} is not an age identity", "name the file that `ssoctl original key` made"
             ) from None
-        except pyrage.DecryptError:
+        except pyrage.DecryptError as error:
+            if "No matching keys" not in str(error):
+                raise InvalidEntssoFile("it is cut off or damaged", COPY_AGAIN) from None
             raise InvalidEntssoFile(
                 f"{self._identity_file} does not decrypt it", "export it again, for the recipient of this key"
             ) from None
