@@ -11,6 +11,7 @@ from timeline import Timeline
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
+from ssod.failover.auto_takeover import IDLE_TAKEOVER_CHECK_INTERVAL, TAKEOVER_CHECK_INTERVAL
 from ssod.failover.master_check import ATTACH_GRACE_SECONDS, MASTER_UNREACHABLE_MESSAGE, MasterSelfCheck
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -67,5 +68,23 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         assert await serving.problems(is_new_master=False) == []
         await timeline.wait(ATTACH_GRACE_SECONDS)
         assert await serving.problems(is_new_master=False) == [MASTER_UNREACHABLE_MESSAGE]
+
+    run(scenario)
+
+
+def test_new_standby_is_never_reported_as_not_enrolled_and_is_fit_once_it_is_attached(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m2 = world.host("m2")
+        await m2.ha.node_sync.sync()
+        await m2.auto_takeover.check_master()
+        assert m2.takeover_repository.read_reports() == ()
+        assert m2.auto_takeover.check_interval == TAKEOVER_CHECK_INTERVAL
+        m1.servers.enrol("m2", "m2:7443", True, world.clock.now().utc)
+        await m1.ha.node_sync.sync()
+        await m2.ha.fetcher.refresh()
+        await m2.auto_takeover.check_master()
+        assert [(each.server, each.problems) for each in m2.takeover_repository.read_reports()] == [("m2", ())]
+        assert m2.auto_takeover.check_interval == IDLE_TAKEOVER_CHECK_INTERVAL
 
     run(scenario)

@@ -36,7 +36,7 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.system import audit_barrier
 
 # A standby that takes over automatically checks the master every TAKEOVER_CHECK_INTERVAL seconds. Any other standby only checks
-# itself, every IDLE_TAKEOVER_CHECK_INTERVAL seconds.
+# itself, every IDLE_TAKEOVER_CHECK_INTERVAL seconds while it is fit.
 TAKEOVER_CHECK_INTERVAL = 0.5
 IDLE_TAKEOVER_CHECK_INTERVAL = 5.0
 # How long a standby waits between two checks of itself (seconds). This check takes longer than a check of the master, because it
@@ -66,6 +66,7 @@ class AutoTakeover(ServiceBase):
         self._warn = context.warn
         self._silence = MasterSilenceTimer()
         self._read_at = self._checked_at = self._master_checked_at = self._reported_at = float("-inf")
+        self._checked_facts: tuple[object, ...] = ()
         self._last_report: tuple[object, ...] = ()
         self._last_warning: str | None = None
 
@@ -73,11 +74,8 @@ class AutoTakeover(ServiceBase):
     def check_interval(self) -> float:
         # The present master also uses the short interval, because it becomes a standby when it steps down.
         settings = self._node.settings
-        return (
-            TAKEOVER_CHECK_INTERVAL
-            if settings.promotion.is_automatic and settings.may_become_master
-            else IDLE_TAKEOVER_CHECK_INTERVAL
-        )
+        is_urgent = settings.promotion.is_automatic or bool(self._node.takeover.problems)
+        return TAKEOVER_CHECK_INTERVAL if is_urgent and settings.may_become_master else IDLE_TAKEOVER_CHECK_INTERVAL
 
     async def check_master(self) -> None:
         """Check the master once, and take over if it is lost. If automatic takeovers are off, a standby only reports whether it
@@ -152,11 +150,15 @@ class AutoTakeover(ServiceBase):
 
     async def _report_eligibility(self) -> None:
         """Write to the database whether this standby could be the master. The other standbys and people read this."""
-        now, promotion = self._node.clock.monotonic(), self._node.settings.promotion
-        if now - self._checked_at >= ELIGIBILITY_CHECK_INTERVAL:
-            self._node.takeover.set_problems(await self._eligibility.takeover_problems())
-            self._checked_at = now
-        report = (promotion, *self._node.takeover.problems)
+        node, now, promotion = self._node, self._node.clock.monotonic(), self._node.settings.promotion
+        # Most problems end with an enrolment or a new keyring. Then check at once, so that nobody is shown a problem that is over.
+        facts = (node.state.server in node.view.enrolled, node.key_id, node.seal.key_id)
+        if now - self._checked_at >= ELIGIBILITY_CHECK_INTERVAL or (node.takeover.problems and facts != self._checked_facts):
+            node.takeover.set_problems(await self._eligibility.takeover_problems())
+            self._checked_at, self._checked_facts = now, facts
+        if node.state.server not in node.view.listed:
+            return  # nobody reads the report before this server is enrolled, and by then it would be wrong
+        report = (promotion, *node.takeover.problems)
         if report != self._last_report or now - self._reported_at >= SERVER_REPORT_INTERVAL_SECONDS:
             await self._write_standby_report(promotion, self._node.takeover.problems)
             self._last_report, self._reported_at = report, now
