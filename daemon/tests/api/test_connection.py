@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+import ssl
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,15 +16,17 @@ from waiting import LIMIT
 
 from ssod.api.handler import Request, Route
 from ssod.api.listeners import Listeners
-from ssod.api.protocol import HTTP_KEEP_ALIVE_SECONDS
+from ssod.api.protocol import DRAIN_IDLE_SECONDS, HTTP_KEEP_ALIVE_SECONDS
 from ssod.api.response import Response
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES
-from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
+from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.core.access import Caller
 from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import Forbidden
+from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.socket_store import SocketStore
 
-SPEC = RouteSpec("Any", OPEN_TO_ANYBODY, str)
+SPEC = RouteSpec("Any", OPEN_TO_ANYBODY, str, query=(WAIT_PARAMETER,))
 SLOW_SECONDS = 3 * HTTP_KEEP_ALIVE_SECONDS
 LARGE_BYTES = 3 * RESPONSE_CHUNK_BYTES
 CALLERS = SimpleNamespace(resolve_cached=lambda _: Caller("user:alice", frozenset()))
@@ -87,8 +90,8 @@ def test_idle_time_counts_from_the_last_answer(path: str, seconds: float) -> Non
 
 
 @pytest.mark.parametrize("is_running", [True, False])
-@pytest.mark.parametrize(("path", "finished"), [("/slow", 1), ("/watch", 0)])
-def test_disconnect_cancels_only_a_handler_that_allows_it(path: str, finished: int, is_running: bool) -> None:
+@pytest.mark.parametrize(("path", "finished"), [("/slow?wait=1", 1), ("/watch", 1), ("/watch?wait=1", 0)])
+def test_disconnect_cancels_only_a_long_poll(path: str, finished: int, is_running: bool) -> None:
     async def scenario() -> None:
         client = Client()
         client.server.data_received(get(path))
@@ -145,8 +148,10 @@ def test_server_that_stops_sends_a_large_answer_to_its_end(tmp_path: Path) -> No
     size, path = 14 * RESPONSE_CHUNK_BYTES, str(tmp_path / "socket")
 
     async def scenario() -> bytes:
-        listeners = Listeners(create_app([Route("GET", "/large", lambda _: Response(bytes(size)), SPEC)], CALLERS))
-        await listeners._open_unix_socket(path)
+        app = create_app([Route("GET", "/large", lambda _: Response(bytes(size)), SPEC)], CALLERS)
+        listeners = Listeners(app, SocketStore(SystemdNotifier()))
+        await listeners.start(path, "127.0.0.1:0", ssl.create_default_context(ssl.Purpose.CLIENT_AUTH))
+        await listeners.serve_unix_socket()
         loop = asyncio.get_running_loop()
         with socket.socket(socket.AF_UNIX) as client:
             client.connect(path)
@@ -201,6 +206,70 @@ def test_shutdown_closes_the_connection_after_its_request(sent_before: int | Non
         await client.group.wait_until_idle()
         assert (client.answers, client.is_closing()) == (1, True)
         assert b"\r\nconnection: close\r\n" in client.received
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("path", ["/now", "/large"])
+def test_idle_connection_is_closed_only_after_an_answer_that_announces_it(path: str) -> None:
+    """The head of a large answer has left before its last part, so only the next answer can announce the end."""
+
+    async def scenario() -> None:
+        client = Client()
+        client.server.data_received(get(path))
+        client.server.announce_close()
+        await asyncio.sleep(HTTP_KEEP_ALIVE_SECONDS - 1)
+        assert not client.is_closing()
+        await client.send(get("/now"), 1)
+        assert (client.answers, client.is_closing(), client.received.count(b"\r\nconnection: close\r\n")) == (2, True, 1)
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("earlier_requests", [0, 1])
+def test_stop_waits_for_the_next_request_of_an_active_client(earlier_requests: int) -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/now") * earlier_requests)
+        stopped = asyncio.create_task(client.group.stop(LIMIT))
+        await asyncio.sleep(DRAIN_IDLE_SECONDS / 2)
+        await client.send(get("/now"))
+        await stopped
+        assert client.answers == earlier_requests + 1
+        assert b"\r\nconnection: close\r\n" in client.received
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("idle_seconds", [0, 5])
+def test_silent_client_delays_a_stop_by_at_most_its_idle_time(idle_seconds: int) -> None:
+    async def scenario() -> None:
+        client = Client()
+        await client.send(get("/now"), idle_seconds)
+        await client.group.stop(LIMIT)
+
+    assert run(scenario) == pytest.approx(max(idle_seconds, DRAIN_IDLE_SECONDS), abs=0.1)
+
+
+@pytest.mark.parametrize(
+    ("sent", "answers"),
+    [
+        (get("/slow"), 1),
+        (get("/watch"), 1),
+        (get("/large"), 1),
+        (get("/slow") + get("/now")[:-1], 1),
+        (get("/now")[:-1], 0),
+        (b"", 0),
+    ],
+    ids=["slow", "without wait", "large", "second one incomplete", "incomplete", "nothing"],
+)
+def test_half_closed_connection_ends_after_the_answers_to_its_complete_requests(sent: bytes, answers: int) -> None:
+    async def scenario() -> None:
+        client = Client()
+        client.server.data_received(sent)
+        assert client.server.eof_received() == bool(answers)
+        await client.group.wait_until_idle()
+        assert (client.answers, client.is_closing()) == (answers, True)
 
     run(scenario)
 

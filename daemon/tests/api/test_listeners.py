@@ -13,9 +13,12 @@ from typing import Any
 import pytest
 from waiting import LIMIT
 
-from ssod.api.listeners import Listeners, listen_tcp
+from ssod.api.listeners import Listeners
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
+from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.socket_store import SocketStore
+from ssod.system.sockets import listen_tcp
 
 
 def socket_without_ipv6(family: int, kind: int) -> socket.socket:
@@ -44,7 +47,9 @@ def test_single_ipv6_address_is_refused_if_the_host_has_no_ipv6() -> None:
 def startup_error(address: str, directory: Path) -> ConfigurationRefused:
     """Returns the error of a daemon that cannot start with this address."""
     with pytest.raises(ConfigurationRefused) as refused:
-        asyncio.run(Listeners(None).start(str(directory / "socket"), address, ssl.create_default_context()))
+        asyncio.run(
+            Listeners(None, SocketStore(SystemdNotifier())).start(str(directory / "socket"), address, ssl.create_default_context())
+        )
     return refused.value
 
 
@@ -75,9 +80,9 @@ def test_slow_client_can_read_largest_answer_after_connection_was_closed(tmp_pat
     """By default, TLS gives up 30 s after this server has closed a connection, and the rest of the answer is lost."""
 
     async def start_and_stop() -> None:
-        faces = Listeners(None)
-        await faces.start(str(tmp_path / "socket"), "127.0.0.1:0", ssl.create_default_context(ssl.Purpose.CLIENT_AUTH))
-        await faces.stop(0)
+        listeners = Listeners(None, SocketStore(SystemdNotifier()))
+        await listeners.start(str(tmp_path / "socket"), "127.0.0.1:0", ssl.create_default_context(ssl.Purpose.CLIENT_AUTH))
+        await listeners.stop(0)
 
     with asyncio.Runner(loop_factory=RecordingLoop) as runner:
         runner.run(start_and_stop())

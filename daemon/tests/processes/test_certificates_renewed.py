@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import signal
+import socket
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
 from databases import create_schema
 from pki import Authority
 from postgres import Postgres
-from servers import Fleet, Server
-from waiting import wait_for
+from servers import Fleet, Server, client_context
+from waiting import LIMIT, wait_for
 
 
 @pytest.fixture
@@ -84,6 +86,40 @@ def reload(server: Server) -> None:
     said = server.log.read_text().count("event='reloaded'")
     server.send(signal.SIGHUP)
     wait_for(lambda: server.log.read_text().count("event='reloaded'") > said, f"{server.name} has reloaded")
+
+
+def ask_health(connection: HTTPConnection) -> tuple[int, str | None]:
+    connection.request("GET", "/v1/health")
+    response = connection.getresponse()
+    response.read()
+    return response.status, response.getheader("Connection")
+
+
+def test_reload_ends_an_idle_connection_without_warning_only_if_its_ca_is_removed(fleet: Fleet, tmp_path: Path) -> None:
+    """A client does not repeat a request that it has sent on a connection that was closed."""
+    server, other = fleet["s1"], Authority("another CA")
+    trust(server, fleet.authority, other)
+    reload(server)
+    ours, theirs = server.connection(server.files), server.connection(other.issue(tmp_path, "program", ssod=False))
+    assert [ask_health(ours), ask_health(theirs)] == [(200, None)] * 2
+    reload(server)
+    assert [ask_health(ours), ask_health(theirs)] == [(200, "close")] * 2
+    assert [ask_health(ours), ask_health(theirs)] == [(200, None)] * 2  # on new connections
+    trust(server, fleet.authority)
+    reload(server)
+    assert ask_health(ours) == (200, "close")
+    assert theirs.sock.recv(1) == b""
+    theirs.close()
+
+
+def test_handshake_that_ends_after_a_reload_does_not_keep_the_old_cas(fleet: Fleet) -> None:
+    server = fleet["s1"]
+    with socket.create_connection(("127.0.0.1", server.port), LIMIT) as plain:
+        server.exchange("GET", "/v1/health", files=server.files)  # ssod has accepted the earlier connection too
+        reload(server)
+        connection = server.connection(server.files)
+        connection.sock = client_context(server.ca, server.files).wrap_socket(plain, server_hostname=server.name)
+        assert ask_health(connection) == (200, "close")
 
 
 def test_ca_is_replaced_without_a_failed_handshake(fleet: Fleet, tmp_path: Path) -> None:

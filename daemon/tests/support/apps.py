@@ -6,9 +6,10 @@ import asyncio
 from typing import Any
 
 from ssod.api.app import App, AppContext
+from ssod.api.connection_group import ConnectionGroup
 from ssod.api.connection_peer import UnixPeer
 from ssod.api.handler import Route
-from ssod.api.protocol import ConnectionGroup, HttpApplication, HttpConnection
+from ssod.api.protocol import HttpApplication, HttpConnection
 
 
 def create_app(routes: list[Route], callers: Any, *, denials: Any = None, admit: Any = None) -> App:

@@ -15,6 +15,8 @@ from waiting import LIMIT
 
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
+from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.socket_store import SocketStore
 from ssod.unit_credentials.socket import OVERSIZED_REFUSAL_PAYLOAD, UnitCredentialSocket
 
 Log = asyncio.Queue[str]
@@ -33,8 +35,11 @@ async def give(_call: Call, _unit: str, _credential: str) -> bytes:
 def serve(path: str, audit: FakeAudit, *, is_starting: bool = False, patience: float = LIMIT) -> tuple[UnitCredentialSocket, Log]:
     log: Log = asyncio.Queue()
     denials = DenialLog(audit, FakeClock())
-    server = UnitCredentialSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), lambda: is_starting, patience)
-    server.start(path)
+    store = SocketStore(SystemdNotifier())
+    server = UnitCredentialSocket(store, give, "t", denials, lambda text, **_: log.put_nowait(text), lambda: is_starting)
+    server.startup_timeout = patience
+    server.listen(path)
+    server.serve()
     return server, log
 
 
@@ -55,7 +60,7 @@ def test_process_outside_the_unit_is_refused_although_it_uses_the_units_address(
     async def scenario() -> None:
         server, _ = serve(path, audit)
         assert await ask(path) == OVERSIZED_REFUSAL_PAYLOAD
-        await server.stop()
+        await server.stop(LIMIT)
 
     asyncio.run(scenario())
     assert [(act, outcome) for _, act, _, outcome in audit.lines] == [("load unit credential", "forbidden")]
@@ -68,7 +73,7 @@ def test_each_request_waits_for_a_start_until_its_own_time_is_over(path: str) ->
             began = time.monotonic()
             assert await asyncio.gather(ask(path), ask(path)) == [OVERSIZED_REFUSAL_PAYLOAD] * 2
             assert time.monotonic() - began >= 0.3
-        await server.stop()
+        await server.stop(LIMIT)
 
     asyncio.run(scenario())
 
@@ -78,7 +83,7 @@ def test_stop_refuses_the_requests_that_wait(path: str) -> None:
         server, log = serve(path, FakeAudit(), is_starting=True)
         asking = asyncio.create_task(ask(path))
         assert "a unit waits" in await log.get()
-        await server.stop()
+        await server.stop(LIMIT)
         assert await asking == OVERSIZED_REFUSAL_PAYLOAD
 
     asyncio.run(scenario())

@@ -113,7 +113,8 @@ def test_only_the_expected_sockets_and_ports_listen(host: Host) -> None:
     listening = host.check_output("ss -H -l -n -p -t -u -x").splitlines()
     ssod_sockets = [line.split() for line in listening if '"ssod"' in line or '"python' in line]
     expected = ["/run/ssod/credentials.sock", "/run/ssod/ssod.sock", "0.0.0.0:7443", "127.0.0.1:7480", "127.0.0.1:8200"]
-    assert sorted(words[4] for words in ssod_sockets) == expected, ssod_sockets
+    # A socket keeps its first name, which has a tilde if ssod has put it in the place of another one.
+    assert sorted(words[4].rstrip("~") for words in ssod_sockets) == expected, ssod_sockets
 
 
 def test_tls_port_refuses_clients_without_a_certificate(host: Host) -> None:

@@ -7,6 +7,7 @@ The playbook is killed just before a change takes effect. With HOLDFAST_INTERRUP
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Callable
 
 import pytest
@@ -55,6 +56,8 @@ def test_every_server_decrypts_after_each_kill_and_a_restart(env: Environment, d
     assert points
     assert all(env.status(host)["rights"]["checked"] for host in env.servers)
     assert checksums(env, "previous") == before
+    # The previous release opens the port itself, so systemd must have let go of it.
+    assert [re.findall(r'\("(\w+)"', env.ssh(host, "ss -Hltnp 'sport = :8200'")) for host in env.servers] == [["ssod"]] * len(env.servers)
 
 
 def test_status_and_ssoctl_show_the_new_build(env: Environment) -> None:

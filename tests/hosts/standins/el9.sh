@@ -92,8 +92,9 @@ rpm --install /srv/el9/noarch/standin-release-*.rpm
 
 # A policy with only the types and classes that Holdfast's module names. A container cannot enforce a policy.
 cat >/tmp/base.cil <<'EOT'
-(class sock_file (read write)) (class unix_stream_socket (connectto)) (class process (transition dyntransition))
-(classorder (sock_file unix_stream_socket process))
+(class sock_file (read write)) (class unix_stream_socket (connectto read write getattr)) (class tcp_socket (read write getattr))
+(class fd (use)) (class process (transition dyntransition))
+(classorder (sock_file unix_stream_socket tcp_socket fd process))
 (type init_t) (type unconfined_service_t) (type var_run_t) (allow init_t self (process (transition)))
 (user system_u) (role object_r) (userrole system_u object_r) (roletype object_r init_t)
 (sensitivity s0) (sensitivityorder (s0)) (userlevel system_u (s0)) (userrange system_u ((s0) (s0)))

@@ -19,7 +19,7 @@ from ssod.api.protocol import HttpConnection
 from ssod.api.request_body import BodyMemoryBudget, LargeBodyAuthorizer, require_json_content_type
 from ssod.api.request_parser import HttpRequest, Url
 from ssod.api.response import Response, encode_json, problem_response
-from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
+from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
@@ -198,7 +198,8 @@ class App:
         result = route.handler(Request(call, connection.peer, target.path, target.query, request.headers, body, self._callers))
         if result is None or isinstance(result, msgspec.Struct):
             return _to_response(result)
-        return _await_response(connection.cancel_on_disconnect(result) if route.cancel_on_disconnect else result)
+        is_long_poll = route.cancel_on_disconnect and WAIT_PARAMETER.name in target.query
+        return _await_response(connection.cancel_on_disconnect(result) if is_long_poll else result)
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
         return self._handle_error("", "", peer, f"{self._tracking_prefix}-{next(self._request_counter)}", error)

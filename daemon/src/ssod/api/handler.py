@@ -95,8 +95,8 @@ RouteHandler = Callable[[Request], HandlerResult | Awaitable[HandlerResult]]
 
 
 class Route(NamedTuple):
-    """In `path`, `{name}` matches any one part between slashes. `cancel_on_disconnect`: the handler is cancelled when the client
-    disconnects. `read_only`: a POST that changes no stored data.
+    """In `path`, `{name}` matches any one part between slashes. `cancel_on_disconnect`: a request with `wait` is cancelled when
+    its client disconnects. `read_only`: a POST that changes no stored data.
     """
 
     method: str

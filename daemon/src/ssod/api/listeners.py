@@ -5,85 +5,53 @@ request.
 import asyncio
 import contextlib
 import errno
-import os
 import socket
 import ssl
 from collections.abc import Callable, Container
 from functools import partial
 
-from ssod.api.protocol import ConnectionGroup, HttpApplication, HttpConnection
-from ssod.api.response_stream import STALLED_READER_SECONDS, response_budget
+from ssod.api.connection_group import ConnectionGroup
+from ssod.api.protocol import HttpApplication, HttpConnection
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer
+from ssod.system.socket_store import SocketStore
+from ssod.system.sockets import LISTEN_BACKLOG, has_peer_closed, is_socket_file_deleted, listen_tcp
+from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, is_peer_still_trusted
 
 # How long a TLS client may take to read its last answer after this server has begun to close the connection. asyncio's default of
 # 30 s would cut off large answers. A slow client has as much time to read the largest answer as to send the largest request.
 TLS_SHUTDOWN_SECONDS = MAX_CIPHERTEXT_BODY_BYTES // MIN_BODY_BYTES_PER_TIMEOUT * REQUEST_STALL_TIMEOUT_SECONDS
 
-
-# How many connections may wait until ssod accepts them. The kernel may set a lower limit. After a restart of the master, all
-# servers connect at once. If the queue is full, a server tries again seconds later.
-LISTEN_BACKLOG = 4096
+# Everybody may connect. The kernel identifies the user, and that decides what they may do.
+API_SOCKET_MODE = 0o666
 
 
-def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket] = socket.socket) -> socket.socket:
-    """Create a listening socket. `[::]` means every address of this host, including IPv4. It means only IPv4 if the kernel has no
-    IPv6.
-    """
-    host, _, port = address.rpartition(":")
-    host = host.strip("[]")
-    try:
-        listener = socket_factory(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
-    except OSError as error:
-        if host != "::" or error.errno != errno.EAFNOSUPPORT:
-            raise
-        host = "0.0.0.0"  # noqa: S104
-        listener = socket_factory(socket.AF_INET, socket.SOCK_STREAM)
-    try:
-        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        if host == "::":
-            listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
-        listener.bind((host, int(port)))
-        listener.listen(LISTEN_BACKLOG)
-        listener.setblocking(False)
-    except BaseException:
-        listener.close()
-        raise
-    return listener
+class _TlsConnection(HttpConnection):
+    def __init__(self, app: HttpApplication, group: ConnectionGroup, on_handshake: Callable[[HttpConnection], None]) -> None:
+        super().__init__(app, group)
+        self._on_handshake = on_handshake
 
-
-def is_socket_file_deleted(path: str) -> bool:
-    """Whether the file of a socket is gone. Nobody can connect then."""
-    return not os.path.exists(path)
-
-
-def listen_unix(path: str, mode: int) -> socket.socket:
-    """Create a listening unix socket. It replaces one that an earlier ssod has left there."""
-    listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-    try:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(path)
-        listener.bind(path)
-        os.chmod(path, mode)
-        listener.listen(LISTEN_BACKLOG)
-        listener.setblocking(False)
-    except BaseException:
-        listener.close()
-        raise
-    return listener
+    def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
+        super().connection_made(transport)
+        self._on_handshake(self)
 
 
 class Listeners:
-    def __init__(self, app: HttpApplication) -> None:
+    def __init__(self, app: HttpApplication, store: SocketStore) -> None:
+        self._store = store
         self._group = ConnectionGroup()
-        self._factory = partial(HttpConnection, app, self._group)
+        self._unix_factory = partial(HttpConnection, app, self._group)
+        # A handshake may begin before a reload, and end after it.
+        self._tls_factory = partial(_TlsConnection, app, self._group, self._retire_if_outdated)
         self._unix_server: asyncio.Server | None = None
         self._tls_server: asyncio.Server | None = None
+        self._tls_context: ssl.SSLContext | None = None
+        self._unix_socket: socket.socket | None = None
         self._tcp_socket: socket.socket | None = None
         self._socket_path: str | None = None
 
     async def start(self, socket_path: str, address: str, context: ssl.SSLContext) -> None:
+        """Serve the port. Callers of the unix socket wait until `serve_unix_socket`."""
         # Open the port first: if a second ssod is started by mistake, it fails here and does not take the socket of the first one.
         try:
             self._tcp_socket = listen_tcp(address)
@@ -94,23 +62,24 @@ class Listeners:
                 if error.errno == errno.EADDRINUSE
                 else "name an address of this host",
             ) from None
-        await self._open_unix_socket(socket_path)
+        self._socket_path, self._unix_socket = socket_path, self._store.listen_unix(socket_path, API_SOCKET_MODE)
         await self.reload_tls(context)
 
-    async def _open_unix_socket(self, path: str) -> None:
-        # Everybody may connect. The kernel identifies the user, and that decides what they may do.
-        listener = listen_unix(path, 0o666)
-        self._socket_path = path
-        self._unix_server = await asyncio.get_running_loop().create_unix_server(
-            self._factory, sock=listener, backlog=LISTEN_BACKLOG
+    async def serve_unix_socket(self) -> None:
+        assert self._unix_socket is not None  # noqa: S101
+        loop = asyncio.get_running_loop()
+        waiting = _accept_waiting_callers(self._unix_socket)
+        self._unix_server = await loop.create_unix_server(  # type: ignore[call-arg,unused-ignore]  # uvloop has this option
+            self._unix_factory, sock=self._unix_socket, backlog=LISTEN_BACKLOG, cleanup_socket=False
         )
+        await asyncio.gather(*(loop.connect_accepted_socket(self._unix_factory, each) for each in waiting))
 
     async def reopen_socket_if_deleted(self) -> bool:
         """Open the unix socket again if somebody has deleted its file. Returns whether that was necessary. Raises OSError."""
         if self._socket_path is None or not is_socket_file_deleted(self._socket_path):
             return False
-        old = self._unix_server
-        await self._open_unix_socket(self._socket_path)
+        old, self._unix_socket = self._unix_server, self._store.listen_unix(self._socket_path, API_SOCKET_MODE)
+        await self.serve_unix_socket()
         if old is not None:
             old.close()
         return True
@@ -119,8 +88,9 @@ class Listeners:
         """Use new certificates for new connections. Both listeners share the kernel's queue, so no connection is refused."""
         assert self._tcp_socket is not None  # noqa: S101
         loop, old = asyncio.get_running_loop(), self._tls_server
+        self._tls_context = context
         self._tls_server = await loop.create_server(
-            self._factory,
+            self._tls_factory,
             sock=self._tcp_socket.dup(),
             backlog=LISTEN_BACKLOG,
             ssl=context,
@@ -129,10 +99,18 @@ class Listeners:
         )
         if old is not None:
             old.close()
-            # Close the connections that were verified with the old CA, after their present request. The clients then reconnect.
-            for connection in list(self._group.connections):
-                if isinstance(connection.peer, TlsPeer):
-                    connection.shutdown()
+        for connection in list(self._group.connections):
+            self._retire_if_outdated(connection)
+
+    def _retire_if_outdated(self, connection: HttpConnection) -> None:
+        """Make a client connect again if it was verified before the last reload."""
+        tls, context = connection.tls, self._tls_context
+        if tls is None or context is None or tls.context is context:
+            return
+        if is_peer_still_trusted(tls, context):
+            connection.announce_close()
+        else:
+            connection.shutdown()
 
     def disconnect_revoked(self, keys: Container[str]) -> None:
         """End the connections of certificates with these public keys. A request that is being handled is still answered, with a
@@ -142,24 +120,30 @@ class Listeners:
             if isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
                 connection.shutdown()
 
+    def close_unix_socket(self) -> None:
+        """Accept no more local connections."""
+        if self._unix_server is not None:
+            self._unix_server.close()
+
     async def stop(self, grace: float) -> None:
         """Accept no more connections, and let running requests finish within `grace` seconds."""
-        for server in (self._unix_server, self._tls_server):
-            if server is not None:
-                server.close()
-        if self._tcp_socket is not None:
-            self._tcp_socket.close()
-        for connection in list(self._group.connections):
-            connection.shutdown()
-        loop = asyncio.get_running_loop()
-        deadline = loop.time() + grace
-        while (remaining := deadline - loop.time()) > 0:
-            try:
-                await asyncio.wait_for(self._group.wait_until_idle(), min(STALLED_READER_SECONDS, remaining))
-                break
-            except TimeoutError:
-                response_budget.disconnect_stalled()
-        self._group.abort()
+        self.close_unix_socket()
+        for listener in (self._tls_server, self._tcp_socket):
+            if listener is not None:
+                listener.close()
+        await self._group.stop(grace)
         if self._socket_path is not None:
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(self._socket_path)
+            self._store.remove_file(self._socket_path)
+
+
+def _accept_waiting_callers(listener: socket.socket) -> list[socket.socket]:
+    """Empty the queue of a listener. Leave out callers that have given up: their requests may be outdated by now."""
+    waiting = []
+    with contextlib.suppress(OSError):  # the queue is empty, or this process has no more file descriptors
+        for _ in range(LISTEN_BACKLOG):
+            connection, _ = listener.accept()
+            if has_peer_closed(connection):
+                connection.close()
+            else:
+                waiting.append(connection)
+    return waiting

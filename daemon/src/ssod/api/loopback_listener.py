@@ -11,13 +11,14 @@ from concurrent.futures import Executor, ThreadPoolExecutor
 from functools import partial
 
 from ssod.api.app import App, Exchange, PendingResponse
+from ssod.api.connection_group import ConnectionGroup
 from ssod.api.connection_peer import LoopbackPeer, Peer
-from ssod.api.listeners import listen_tcp
 from ssod.api.loopback_peer import TcpEndpoints, find_loopback_peer, get_tcp_endpoints
-from ssod.api.protocol import ConnectionGroup, HttpConnection
+from ssod.api.protocol import HttpConnection
 from ssod.api.request_parser import Headers
 from ssod.api.response import Response
 from ssod.errors import WrongHostHeader
+from ssod.system.sockets import LISTEN_BACKLOG
 
 _LOOPBACK_HOST = re.compile(rb"(localhost|127(\.[0-9]{1,3}){3}|\[::1\])(:[0-9]{1,5})?")
 # The first byte of TCP_INFO is the connection's state.
@@ -76,13 +77,16 @@ class LoopbackListener:
         self._factory = partial(LoopbackConnection, app, self._group, self._reader)
         self._server: asyncio.Server | None = None
 
-    async def start(self, address: str) -> None:
-        """Listen on this address. Raises OSError."""
-        self._server = await asyncio.get_running_loop().create_server(self._factory, sock=listen_tcp(address))
+    async def serve(self, listener: socket.socket) -> None:
+        self._server = await asyncio.get_running_loop().create_server(self._factory, sock=listener, backlog=LISTEN_BACKLOG)
 
-    def stop(self) -> None:
-        """Stop at once, also while requests are running. Their clients repeat them."""
+    def close(self) -> None:
+        """Accept no more connections."""
         if self._server is not None:
             self._server.close()
-        self._group.abort()
+
+    async def stop(self, grace: float) -> None:
+        """Accept no more connections, and let running requests finish within `grace` seconds."""
+        self.close()
+        await self._group.stop(grace)
         self._reader.shutdown(wait=False, cancel_futures=True)

@@ -9,9 +9,11 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Coroutine
+from functools import partial
 from typing import Any, Final, Protocol, TypeVar
 
-from ssod.api.connection_peer import Peer, identify_unix_peer
+from ssod.api.connection_group import ConnectionGroup
+from ssod.api.connection_peer import Peer, UnixPeer, identify_unix_peer
 from ssod.api.request_parser import HttpRequest, RequestParser
 from ssod.api.response import Response, serialize_head
 from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
@@ -22,10 +24,15 @@ from ssod.core.limits import (
     format_byte_size,
 )
 from ssod.errors import MalformedRequest, RequestStalled, SsodError
-from ssod.system.tls import identify_tls_peer
+from ssod.system.sockets import has_peer_closed
+from ssod.system.tls import HalfClosingTls, identify_tls_peer
 
 # An idle connection is closed after this time. It is long enough for probes and for clients that poll.
 HTTP_KEEP_ALIVE_SECONDS: Final = 75
+# The same while ssod stops. A client that was active within this time may be sending a request at this moment.
+DRAIN_IDLE_SECONDS: Final = 1
+# No event tells that a client which has closed its sending side has left. So during a long poll, check this often (seconds).
+HALF_CLOSED_CHECK_SECONDS: Final = 0.5
 
 T = TypeVar("T")
 
@@ -38,51 +45,11 @@ class HttpApplication(Protocol):
         """The answer to data that is not a valid request."""
 
 
-class ConnectionGroup:
-    """The open connections of a listener, and the tasks that work for them. A task may outlive its connection."""
-
-    def __init__(self) -> None:
-        self.connections: set[HttpConnection] = set()
-        self._tasks: set[asyncio.Task[Any]] = set()
-        self._changed = asyncio.Event()
-
-    def register(self, connection: HttpConnection) -> None:
-        self.connections.add(connection)
-
-    def unregister(self, connection: HttpConnection) -> None:
-        self.connections.discard(connection)
-        self._changed.set()
-
-    def start_task(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-        task = asyncio.create_task(coroutine)
-        self._tasks.add(task)
-        task.add_done_callback(self._forget_task)
-        return task
-
-    def _forget_task(self, task: asyncio.Task[Any]) -> None:
-        self._tasks.discard(task)
-        self._changed.set()
-
-    def note_closing(self) -> None:
-        self._changed.set()
-
-    async def wait_until_idle(self) -> None:
-        """Wait until every request has its answer. Call `shutdown` on the connections first."""
-        while self._tasks or any(each.is_busy for each in self.connections):
-            self._changed.clear()
-            await self._changed.wait()
-
-    def abort(self) -> None:
-        for task in list(self._tasks):
-            task.cancel()
-        for connection in list(self.connections):
-            connection.abort()
-
-
 class HttpConnection(asyncio.Protocol):
     """A connection to one of the listeners of ssod. `peer` is determined once."""
 
     peer: Peer
+    tls: HalfClosingTls | None
     _transport: asyncio.Transport
 
     def __init__(self, app: HttpApplication, group: ConnectionGroup) -> None:
@@ -95,6 +62,7 @@ class HttpConnection(asyncio.Protocol):
         self._is_handling = False
         self._is_peer_known = True
         self._is_last_request = False  # close after the next answer
+        self._is_half_closed = False  # the client sends nothing more
         self._is_discarding = False  # the first request is answered, and the rest of its body is dropped
         self._has_refused = False  # the client has sent something invalid, so nothing more is read
         self._is_reading_paused = self._is_writing_paused = False
@@ -104,22 +72,28 @@ class HttpConnection(asyncio.Protocol):
         self._stall_timer: asyncio.TimerHandle | None = None
         self._body_bytes_at_stall_timer = 0
         self._idle_timer: asyncio.TimerHandle | None = None
-        self._answered_at: float | None = None
+        self._idle_limit = HTTP_KEEP_ALIVE_SECONDS
+        self._idle_since = self._loop.time()  # the start, or the last answer
+        self._has_answered = False
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         self._transport = transport
+        self.tls = transport.get_extra_info("ssl_object")
+        if self.tls is not None:
+            self.tls.on_half_close = partial(self._loop.call_soon, self.eof_received)  # after the data that came with it
         self.peer = self.identify_peer(transport)
         self._idle_timer = self._loop.call_later(HTTP_KEEP_ALIVE_SECONDS, self._close_if_idle)
         self._group.register(self)
         self._start_stall_timer()
 
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
-        tls = transport.get_extra_info("ssl_object")
-        return identify_tls_peer(tls) if tls is not None else identify_unix_peer(transport.get_extra_info("socket"))
+        return identify_tls_peer(self.tls) if self.tls is not None else identify_unix_peer(transport.get_extra_info("socket"))
 
     def connection_lost(self, _exc: Exception | None) -> None:
         self._group.unregister(self)
         self._parser.close()
+        if self.tls is not None:
+            self.tls.on_half_close = None
         self._close()
         self._cancel_stall_timer()
         if self._idle_timer is not None:
@@ -140,6 +114,32 @@ class HttpConnection(asyncio.Protocol):
             elif self._stall_timer is not None:
                 self._cancel_stall_timer()
         self._advance()
+
+    def eof_received(self) -> bool:
+        """The client has closed its sending side, and may still read (RFC 9112, 9.6). Returns whether the connection stays open."""
+        self._is_half_closed = True
+        self._cancel_stall_timer()
+        if self._close_after_complete_requests():
+            self._end_long_poll_if_client_left()
+        else:
+            self._close()
+        return not self._transport.is_closing()
+
+    def _close_after_complete_requests(self) -> bool:
+        """Returns whether there is such a request."""
+        last = next((each for each in reversed(self._requests) if each.is_complete), None)
+        if last is not None:
+            last.keep_alive = False
+        return last is not None
+
+    def _end_long_poll_if_client_left(self) -> None:
+        """Only a unix socket shows whether a client that sends nothing more is still there. Otherwise, assume that it has left."""
+        if self._cancellable is None or not self._is_half_closed or self._transport.is_closing():
+            return
+        if isinstance(self.peer, UnixPeer) and not has_peer_closed(self._transport.get_extra_info("socket")):
+            self._loop.call_later(HALF_CLOSED_CHECK_SECONDS, self._end_long_poll_if_client_left)
+        else:
+            self._close()
 
     def _advance(self) -> None:
         """Do what is possible now for the first request."""
@@ -200,8 +200,9 @@ class HttpConnection(asyncio.Protocol):
         return self._group.start_task(coroutine)
 
     async def cancel_on_disconnect(self, result: Awaitable[T]) -> T:
-        """Wait for a handler that changes nothing. Cancel the present task if the client disconnects."""
+        """Wait for a long poll. Cancel the present task if the client disconnects."""
         self._cancellable = asyncio.current_task()
+        self._end_long_poll_if_client_left()
         if self._cancellable is not None and self._transport.is_closing():
             self._cancellable.cancel()
         try:
@@ -248,7 +249,7 @@ class HttpConnection(asyncio.Protocol):
             self._requests.popleft()
             self._is_handling = False
             self._body_limit = MAX_BODY_BYTES_WITHOUT_ROLE
-            self._answered_at = self._loop.time()
+            self._idle_since, self._has_answered = self._loop.time(), True
             if self._requests:
                 self._loop.call_soon(self._advance)  # other connections get their turn first
 
@@ -298,11 +299,11 @@ class HttpConnection(asyncio.Protocol):
     def _close_if_idle(self) -> None:
         """One timer serves all requests of a connection, because a new timer for each would take much of its CPU time."""
         is_idle = not self._requests and not self._parser.is_receiving
-        idle_seconds = self._loop.time() - self._answered_at if is_idle and self._answered_at is not None else 0
-        if idle_seconds >= HTTP_KEEP_ALIVE_SECONDS:
+        idle_seconds = self._loop.time() - self._idle_since if is_idle else 0
+        if idle_seconds >= self._idle_limit:
             self._close()
         else:
-            self._idle_timer = self._loop.call_later(HTTP_KEEP_ALIVE_SECONDS - idle_seconds, self._close_if_idle)
+            self._idle_timer = self._loop.call_later(self._idle_limit - idle_seconds, self._close_if_idle)
 
     def _refuse_and_close(self, error: SsodError) -> None:
         """Answer an incomplete or invalid request, and close the connection. If earlier requests still wait for their answers,
@@ -310,9 +311,7 @@ class HttpConnection(asyncio.Protocol):
         """
         self._has_refused = True
         self._cancel_stall_timer()
-        if self._requests and self._requests[0].is_complete:
-            last = next(each for each in reversed(self._requests) if each.is_complete)
-            last.keep_alive = False
+        if self._close_after_complete_requests():
             self._pause_or_resume_reading()
         elif not self._transport.is_closing():
             if not self._is_discarding:
@@ -324,12 +323,30 @@ class HttpConnection(asyncio.Protocol):
     def is_busy(self) -> bool:
         return bool(self._requests) and not self._transport.is_closing()
 
+    @property
+    def is_draining(self) -> bool:
+        return self._idle_limit == DRAIN_IDLE_SECONDS and not self._transport.is_closing()
+
+    def announce_close(self) -> None:
+        """Close the connection after an answer that says so. A client loses a request if a connection ends without warning."""
+        if len(self._requests) > 1:
+            self._requests[-1].keep_alive = False
+        else:
+            self._is_last_request = True
+
+    def drain(self) -> None:
+        """Like `announce_close`, but wait only DRAIN_IDLE_SECONDS for the client's next request."""
+        self.announce_close()
+        self._idle_limit = DRAIN_IDLE_SECONDS
+        if self._idle_timer is not None:
+            self._idle_timer.cancel()
+        self._close_if_idle()
+
     def shutdown(self) -> None:
-        """Close the connection after its requests. A new connection may still send its first request."""
+        """Close the connection after its requests, also without warning. A new connection may still send its first request."""
         if self._requests:
-            last = self._requests[-1]
-            last.keep_alive = False
-        elif self._parser.is_receiving or self._answered_at is None:
+            self._requests[-1].keep_alive = False
+        elif self._parser.is_receiving or not self._has_answered:
             self._is_last_request = True  # the stall timer limits how long the request may still take
         else:
             self._close()

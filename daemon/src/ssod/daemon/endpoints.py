@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import socket
 import ssl
 
 from ssod.api.app import App, AppContext
@@ -16,6 +17,7 @@ from ssod.daemon.routes import create_routes
 from ssod.openbao.app import ApiDispatcher, OpenBaoApp
 from ssod.openbao.local_app import LoopbackOpenBaoApp
 from ssod.system import log
+from ssod.system.socket_store import SocketStore
 from ssod.unit_credentials.socket import UnitCredentialSocket
 
 # At a stop, running requests have this long to finish (seconds).
@@ -23,7 +25,7 @@ SHUTDOWN_GRACE_SECONDS = 10.0
 
 
 class ServerEndpoints:
-    def __init__(self, server: LocalServer, audit: AuditRecorder) -> None:
+    def __init__(self, server: LocalServer, audit: AuditRecorder, store: SocketStore) -> None:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
         shared = AppContext(
@@ -37,10 +39,13 @@ class ServerEndpoints:
             on_refusal=services.metrics.count_refusal,
             admit=context.authorizer.require_right_anywhere,
         )
-        self.api = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)))
+        self._store = store
+        self.api = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)), store)
         self._page = LoopbackListener(LoopbackApp(routes.page, shared))
         self._local_api = LoopbackListener(LoopbackOpenBaoApp(routes.openbao, shared))
+        self._loopback_sockets: dict[LoopbackListener, socket.socket] = {}
         self._credentials = UnitCredentialSocket(
+            store,
             services.unit_credentials.load_value,
             shared.tracking_prefix,
             shared.denials,
@@ -50,10 +55,26 @@ class ServerEndpoints:
         self._socket_problem = ""
 
     async def start(self, config: Config, tls_context: ssl.SSLContext) -> None:
+        """Serve other hosts. Local callers can connect, and wait until `serve_local_callers`."""
         await self.api.start(config.server.socket, config.server.listen, tls_context)
-        await _start_loopback_listener("the status page", self._page, config.page.listen)
-        await _start_loopback_listener("the local API", self._local_api, config.local_api.listen)
-        self._credentials.start(config.server.credentials_socket)
+        self._listen_on_loopback("the status page", self._page, config.page.listen)
+        self._listen_on_loopback("the local API", self._local_api, config.local_api.listen)
+        self._credentials.listen(config.server.credentials_socket)
+        self._store.release_unused()
+
+    def _listen_on_loopback(self, name: str, listener: LoopbackListener, address: str) -> None:
+        """Listen on localhost, if that is configured. If another program uses the port, ssod starts without this service."""
+        try:
+            if address:
+                self._loopback_sockets[listener] = self._store.listen_tcp(address)
+        except OSError as error:
+            log.warning(f"{name} is not served at {address}: {error.strerror}")
+
+    async def serve_local_callers(self) -> None:
+        await self.api.serve_unix_socket()
+        for listener, listening in self._loopback_sockets.items():
+            await listener.serve(listening)
+        self._credentials.serve()
 
     async def reopen_sockets(self) -> None:
         """If somebody has deleted the file of a unix socket, programs on this host cannot connect. So open the socket again."""
@@ -68,18 +89,13 @@ class ServerEndpoints:
             log.warning(problem)
         self._socket_problem = problem
 
-    def stop_loopback(self) -> None:
-        self._page.stop()
-        self._local_api.stop()
+    async def close_local_sockets(self) -> None:
+        """Leave new local callers to the next ssod."""
+        self.api.close_unix_socket()
+        self._page.close()
+        self._local_api.close()
+        await self._credentials.close()
 
     async def stop(self) -> None:
-        await asyncio.gather(self._credentials.stop(), self.api.stop(SHUTDOWN_GRACE_SECONDS))
-
-
-async def _start_loopback_listener(name: str, listener: LoopbackListener, address: str) -> None:
-    """Serve on localhost, if that is configured. If another program uses the port, ssod starts without this service."""
-    try:
-        if address:
-            await listener.start(address)
-    except OSError as error:
-        log.warning(f"{name} is not served at {address}: {error.strerror}")
+        listeners = (self.api, self._page, self._local_api, self._credentials)
+        await asyncio.gather(*(each.stop(SHUTDOWN_GRACE_SECONDS) for each in listeners))

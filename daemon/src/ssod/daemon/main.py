@@ -27,7 +27,9 @@ from ssod.errors import SsodError
 from ssod.system import log, tls
 from ssod.system.memory import find_memory_problem, protect_memory
 from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.socket_store import SocketStore
 from ssod.system.tasks import repeat_forever, spawn_background_task
+from ssod.unit_credentials.socket import refuse_interrupted_requests
 
 # At its start, ssod waits at most this long (seconds) for the first answers of the database and the master. Then it reports to
 # systemd that it is ready, even without these answers.
@@ -40,15 +42,16 @@ RELOADABLE_CONFIG_SECTIONS = frozenset({"tls", "access", "master", "check_rights
 class Daemon:
     """The whole process of ssod. `run` returns after SIGTERM."""
 
-    def __init__(self, config: Config, config_path: str) -> None:
+    def __init__(self, config: Config, config_path: str, notifier: SystemdNotifier, sockets: SocketStore) -> None:
         self._config = config  # as it was at the start: a reload does not replace it
         self._config_path = config_path
-        self._notifier = SystemdNotifier()
+        self._notifier = notifier
+        self._is_restart = sockets.is_restart
         self._cleanup = AsyncExitStack()
         resources = self._resources = DaemonResources(config, self._cleanup)
         self._server = LocalServer(config, resources, self._apply_revocations)
         context = self._context = self._server.context
-        self._endpoints = ServerEndpoints(self._server, resources.audit)
+        self._endpoints = ServerEndpoints(self._server, resources.audit, sockets)
         self._dispatcher = ChangeDispatcher(
             context.database, context.feed, context.authorizer, resources.listener_executor, resources.environment_changed
         )
@@ -87,6 +90,11 @@ class Daemon:
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
+        # After a restart, local callers wait until this server has its keyring and the rights. Without the database, they would
+        # wait in vain, and Pacemaker would take the silence for a dead ssod.
+        do_callers_wait = self._is_restart and schema.is_checked
+        if not do_callers_wait:
+            await self._endpoints.serve_local_callers()
         self._spawn(self._run_systemd_watchdog())
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
@@ -96,6 +104,8 @@ class Daemon:
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
+        if do_callers_wait:
+            await self._endpoints.serve_local_callers()
         self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
 
@@ -121,7 +131,7 @@ class Daemon:
             cleanup.push_async_callback(ha.keyring_store.cache.record_age)
         cleanup.push_async_callback(self._endpoints.stop)
         cleanup.push_async_callback(ha.followers.wait_informed_of_stop)
-        cleanup.callback(self._endpoints.stop_loopback)
+        cleanup.push_async_callback(self._endpoints.close_local_sockets)
         cleanup.callback(self._cancel_tasks)
         cleanup.callback(self._context.feed.close)
         cleanup.callback(self._context.node.mark_stopping)
@@ -219,12 +229,15 @@ def main() -> None:
     log.quiet_library_logs()
     os.umask(0o077)
     protect_memory()
+    notifier = SystemdNotifier()
+    sockets = SocketStore(notifier)
+    refuse_interrupted_requests(sockets)  # first, because the start may fail
     try:
         config = read_config_file(arguments.config)
         _log_config_warnings(config)
 
         async def serve() -> None:
-            await Daemon(config, arguments.config).run()
+            await Daemon(config, arguments.config, notifier, sockets).run()
 
         # Exclude the imported modules from garbage collection. A full collection blocks all requests: for 50 ms with the modules,
         # and for 13 ms without them.
@@ -237,6 +250,8 @@ def main() -> None:
         conditions = getattr(error, "conditions", ())
         log.error(str(error), next=getattr(error, "next_step", None), conditions=list(conditions))
         sys.exit(2)
+    finally:
+        sockets.release_all()  # a normal stop does not get here
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ class DatabaseSchemaCheck:
     def __init__(self, database: Database, executor: BlockingExecutor) -> None:
         self._database = database
         self._executor = executor
-        self._is_checked = False
+        self.is_checked = False
         self.error: DatabaseSchemaRefused | None = None
 
     async def check_at_start(self) -> None:
@@ -34,7 +34,7 @@ class DatabaseSchemaCheck:
 
     async def retry_until_checked(self, stop: Callable[[], None]) -> None:
         """Repeat the check until the database has answered. If its schema does not fit, remember the error, and stop ssod."""
-        while not self._is_checked:
+        while not self.is_checked:
             await asyncio.sleep(SCHEMA_CHECK_RETRY_INTERVAL)
             try:
                 await self._check()
@@ -49,4 +49,4 @@ class DatabaseSchemaCheck:
         refused = find_schema_incompatibility(await self._executor(self._database.read_schema_version))
         if refused is not None:
             raise refused
-        self._is_checked = True
+        self.is_checked = True

@@ -41,5 +41,5 @@ class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
         if peer == LoopbackPeer(None):
             raise UnknownCaller(
                 "the kernel does not say which user made this connection",
-                next_step="keep the connection open until the answer arrives, or use the unix socket",
+                next_step="keep the connection and its sending side open until the answer arrives, or use the unix socket",
             )

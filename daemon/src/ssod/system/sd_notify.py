@@ -1,8 +1,12 @@
-"""Tells systemd the state of this service: ready, reloading, alive or stopping, and one sentence of status."""
+"""Speaks systemd's protocol for services (sd_notify(3)): the state, one sentence of status, and the store for sockets."""
 
 import os
 import socket
 import time
+from collections.abc import Sequence
+
+# systemd passes stored file descriptors from this number on (sd_listen_fds(3)).
+_FIRST_STORED_DESCRIPTOR = 3
 
 
 class SystemdNotifier:
@@ -17,13 +21,17 @@ class SystemdNotifier:
         # could wait for ever for the end of a reload.
         self._unsent: str | None = None
 
-    def _send(self, message: str) -> bool:
+    @property
+    def is_connected(self) -> bool:
+        return self._address is not None
+
+    def _send(self, message: str, descriptors: Sequence[int] = ()) -> bool:
         if self._address is None:
             return True
         try:
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC | socket.SOCK_NONBLOCK) as notify:
                 notify.connect(self._address)
-                notify.send(message.encode())
+                socket.send_fds(notify, [message.encode()], descriptors)
         except OSError:
             return False
         return True
@@ -48,3 +56,22 @@ class SystemdNotifier:
 
     def report_stopping(self) -> None:
         self._send("STOPPING=1")
+
+    def store_socket(self, name: str, listener: socket.socket) -> None:
+        """systemd keeps a copy until the unit is stopped, and passes it to each new process of the unit."""
+        self._send(f"FDSTORE=1\nFDNAME={name}", [listener.fileno()])
+
+    def remove_socket(self, name: str) -> None:
+        self._send(f"FDSTOREREMOVE=1\nFDNAME={name}")
+
+    @staticmethod
+    def take_stored_sockets() -> dict[str, socket.socket]:
+        """The sockets that the previous process has stored, by name. No child process inherits them."""
+        process, _, names = (os.environ.pop(variable, "") for variable in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"))
+        if process != str(os.getpid()) or not names:
+            return {}
+        sockets = {name: socket.socket(fileno=number) for number, name in enumerate(names.split(":"), _FIRST_STORED_DESCRIPTOR)}
+        for listener in sockets.values():
+            listener.set_inheritable(False)
+            listener.setblocking(False)
+        return sockets

@@ -2,6 +2,7 @@
 
 import hashlib
 import ssl
+from collections.abc import Callable
 from contextlib import suppress
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -38,9 +39,26 @@ def _create_mutual_tls_context(protocol: int, files: TlsConfig) -> ssl.SSLContex
     return context
 
 
+class HalfClosingTls(ssl.SSLObject):
+    """Lets a client close only its sending side, as TLS 1.3 allows (RFC 8446, 6.1).
+
+    The event loop would close the whole connection when it reads the client's close_notify. So `on_half_close` is called instead.
+    """
+
+    on_half_close: Callable[[], object] | None = None
+
+    def read(self, len: int = 1024, buffer: Any = None) -> Any:
+        received = super().read(len, buffer)
+        if not received and self.on_half_close is not None:
+            self.on_half_close()
+            raise ssl.SSLWantReadError
+        return received
+
+
 def create_server_tls_context(files: TlsConfig) -> ssl.SSLContext:
     """The context for the listener. Raises ConfigurationRefused if a file is missing or wrong."""
     context = _create_mutual_tls_context(ssl.PROTOCOL_TLS_SERVER, files)
+    context.sslobject_class = HalfClosingTls
     context.num_tickets = 0  # no resumption, so that each new connection is checked against the present CA
     return context
 
@@ -126,6 +144,18 @@ def identify_tls_peer(tls: ssl.SSLObject | ssl.SSLSocket) -> TlsPeer:
         is_client_only_certificate(certificate),
         has_ssod_mark(certificate),
     )
+
+
+def is_peer_still_trusted(tls: ssl.SSLObject, context: ssl.SSLContext) -> bool:
+    """Whether a peer that an earlier context has verified would pass `context` too. Python does not show the peer's intermediate
+    CAs. So if a CA was removed, only a peer passes whose certificate was issued directly by one of the others.
+    """
+    before, now = (set(each.get_ca_certs(binary_form=True)) for each in (tls.context, context))
+    # The list leaves out trusted certificates that are no CAs.
+    if before <= now and len(before) == tls.context.cert_store_stats()["x509"]:
+        return True
+    peer = x509.load_der_x509_certificate(tls.getpeercert(binary_form=True) or b"")
+    return build_certificate_chain(peer, [], [x509.load_der_x509_certificate(each) for each in now]) is not None
 
 
 def _certificate_fingerprint(certificate: x509.Certificate) -> str:
