@@ -5,5 +5,5 @@ minor_changes:
 bugfixes:
   - ssod - a reload no longer closes idle TLS connections without warning, which lost requests of busy programs. A connection ends after its
     next answer, or at once if its CA was removed.
-  - ssod - answer a client that closes its sending side after its request, as socat and ncat do.
+  - ssod - answer a client that closes its sending side after its request, as socat does.
   - ssod - a unit no longer gets an empty credential if ``ssod`` is killed or stopped while it waits for the database.

@@ -14,6 +14,7 @@ from pki import Authority
 from waiting import LIMIT
 
 from ssod.api import peer_pools
+from ssod.api.peer_client import PeerClient
 from ssod.api.peer_pools import PeerConnectionPools
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
@@ -33,19 +34,23 @@ async def _serve(ended: asyncio.Queue[int], reader: asyncio.StreamReader, writer
     ended.put_nowait(answered)
 
 
-@asynccontextmanager
-async def _peer(directory: Path, serve: Callable[..., Awaitable[None]]) -> AsyncIterator[Callable[[], Awaitable[bytes]]]:
-    """Run a server, and yield a function that sends it a request."""
+async def _start_server(directory: Path, serve: Callable[..., Awaitable[None]]) -> tuple[asyncio.Server, ServerRecord, TlsConfig]:
     authority = Authority()
     certificate, key = authority.issue(directory, "s1")
     files = TlsConfig(str(certificate), str(key), str(authority.write(directory / "ca.pem")))
     server = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=create_server_tls_context(files))
     address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
-    record = ServerRecord("s1", address, False, None, None, None, None, None, None)
+    return server, ServerRecord("s1", address, False, None, None, None, None, None, None), files
+
+
+@asynccontextmanager
+async def _peer(directory: Path, serve: Callable[..., Awaitable[None]]) -> AsyncIterator[Callable[[], Awaitable[bytes]]]:
+    """Run a server, and yield a function that sends it a request."""
+    server, record, files = await _start_server(directory, serve)
     pools = PeerConnectionPools(create_client_tls_context(files))
 
     async def ask() -> bytes:
-        return (await pools.request(record, "GET", f"https://{address}/", extensions={"sni_hostname": "s1"})).content
+        return (await pools.request(record, "GET", f"https://{record.address}/", extensions={"sni_hostname": "s1"})).content
 
     try:
         yield ask
@@ -97,3 +102,29 @@ def test_a_request_on_a_connection_that_the_server_is_closing(
 
     asyncio.run(scenario())
     assert len(connections) == len(answers)
+
+
+def test_a_notice_that_a_reload_of_its_sender_interrupts_is_sent_again(tmp_path: Path) -> None:
+    body = b'{"name": "s1", "version": "0.3.0", "attached": true, "key_id": null, "epoch": 1}'
+
+    async def scenario() -> None:
+        connections: asyncio.Queue[asyncio.StreamWriter] = asyncio.Queue()
+
+        async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            await reader.readuntil(b"}")
+            connections.put_nowait(writer)
+
+        server, record, files = await _start_server(tmp_path, serve)
+        peers = PeerClient(lambda: create_client_tls_context(files))
+        async with asyncio.timeout(LIMIT), server:
+            notice = asyncio.create_task(peers.notify(record, "m1", 1, LIMIT))
+            first = await connections.get()
+            await peers.replace_connections()
+            second = await connections.get()
+            second.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body))
+            assert (await notice).attached
+            await peers.close()
+            first.close()
+            second.close()
+
+    asyncio.run(scenario())

@@ -4,6 +4,7 @@ import asyncio
 import ssl
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 import httpcore
 import msgspec
@@ -164,14 +165,17 @@ class PeerClient:
         return KeyringResponse(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
 
     async def _post(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
+        """If a reload of this server interrupts the request, send it again. All requests between servers may be repeated."""
         async with self._request_slots:
-            return (await self._request(server, path, seconds, body=msgspec.json.encode(body))).content
+            while True:
+                with suppress(CertificateRenewed):
+                    return (await self._request(server, path, seconds, body=msgspec.json.encode(body))).content
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
         started = time.monotonic()
         try:
             reply = decode_notice_answer(await self._post(server, "/v1/peer/notice", timeout, {"master": master, "epoch": epoch}))
-        except (PeerFailed, CertificateRenewed, *MSGSPEC_DECODE_ERRORS) as error:
+        except (PeerFailed, *MSGSPEC_DECODE_ERRORS) as error:
             return MasterNoticeResult(server.name, False, False, None, None, time.monotonic() - started, str(error))
         elapsed = time.monotonic() - started
         detail = None if reply.attached else f"{server.name} was notified, but is not attached"
@@ -184,8 +188,6 @@ class PeerClient:
         try:
             answer = await self._post(server, "/v1/peer/look", timeout, {"selftest": selftest})
             return decode_answer(answer, PeerLook)
-        except CertificateRenewed:
-            raise PeerFailed(f"the certificates of this server were renewed while {server.name} was asked") from None
         except MSGSPEC_DECODE_ERRORS as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Coroutine, Iterable
 from contextlib import suppress
 
 from ssod.access.authorizer import Permit
-from ssod.common.ports import CertificateRenewed, LedgerRequest, PeerFailed, Peers
+from ssod.common.ports import LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import replace_retired_current_secret, without_pruned_secrets
@@ -85,7 +85,7 @@ class LedgerSync:
 
     async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
         """Add the ledger and the secrets of one server to those of this server. Returns whether anything was new. Then the caller
-        must read the database, to find out what it has lost. Raises PeerFailed, CertificateRenewed.
+        must read the database, to find out what it has lost. Raises PeerFailed.
         """
         node = self._node
         # A standby without any keyring waits for the master, or for a backup.
@@ -117,7 +117,7 @@ class LedgerSync:
 
     async def _pull_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:
         audit_barrier.begin_audit_tracking()
-        with suppress(PeerFailed, CertificateRenewed):
+        with suppress(PeerFailed):
             if await self.pull(server, call_back=call_back):
                 spawn_background_task(self._sync())
 
