@@ -72,7 +72,9 @@ _oldest_databases() {
   own=$(python -c 'import sqlite3; print(next(line.split()[-1] for line in open("/proc/self/maps") if "libsqlite3" in line))')
   export LD_PRELOAD="$PROGRAMS/sqlite/lib/libsqlite3.so.0 $own"
   [ "$(python -c 'import sqlite3; print(sqlite3.sqlite_version)')" = 3.34.0 ] || die "this Python does not load SQLite 3.34.0"
-  _pytest oldest_databases-daemon -m "not slow"
+  # This build of PostgreSQL has no ICU, and so no English sort order.
+  _pytest oldest_databases-daemon -m "not slow" \
+    --deselect 'tests/export/test_export_repositories.py::test_no_application_is_left_out_between_two_pages[postgresql]'
 }
 
 _newest_database() {
