@@ -80,7 +80,7 @@ class HttpConnection(asyncio.Protocol):
         self._transport = transport
         self.tls = transport.get_extra_info("ssl_object")
         if self.tls is not None:
-            self.tls.on_half_close = partial(self._loop.call_soon, self.eof_received)  # after the data that came with it
+            self.tls.call_on_half_close(partial(self._loop.call_soon, self.eof_received))  # after the data that came with it
         self.peer = self.identify_peer(transport)
         self._idle_timer = self._loop.call_later(HTTP_KEEP_ALIVE_SECONDS, self._close_if_idle)
         self._group.register(self)
@@ -93,7 +93,7 @@ class HttpConnection(asyncio.Protocol):
         self._group.unregister(self)
         self._parser.close()
         if self.tls is not None:
-            self.tls.on_half_close = None
+            self.tls.call_on_half_close(None)
         self._close()
         self._cancel_stall_timer()
         if self._idle_timer is not None:
@@ -330,7 +330,8 @@ class HttpConnection(asyncio.Protocol):
     def announce_close(self) -> None:
         """Close the connection after an answer that says so. A client loses a request if a connection ends without warning."""
         if len(self._requests) > 1:
-            self._requests[-1].keep_alive = False
+            last = self._requests[-1]
+            last.keep_alive = False
         else:
             self._is_last_request = True
 
@@ -345,7 +346,8 @@ class HttpConnection(asyncio.Protocol):
     def shutdown(self) -> None:
         """Close the connection after its requests, also without warning. A new connection may still send its first request."""
         if self._requests:
-            self._requests[-1].keep_alive = False
+            last = self._requests[-1]
+            last.keep_alive = False
         elif self._parser.is_receiving or not self._has_answered:
             self._is_last_request = True  # the stall timer limits how long the request may still take
         else:

@@ -42,15 +42,18 @@ def _create_mutual_tls_context(protocol: int, files: TlsConfig) -> ssl.SSLContex
 class HalfClosingTls(ssl.SSLObject):
     """Lets a client close only its sending side, as TLS 1.3 allows (RFC 8446, 6.1).
 
-    The event loop would close the whole connection when it reads the client's close_notify. So `on_half_close` is called instead.
+    The event loop would close the whole connection when it reads the client's close_notify. So a callback gets it instead.
     """
 
-    on_half_close: Callable[[], object] | None = None
+    _on_half_close: Callable[[], object] | None = None
+
+    def call_on_half_close(self, callback: Callable[[], object] | None) -> None:
+        self._on_half_close = callback
 
     def read(self, len: int = 1024, buffer: Any = None) -> Any:
         received = super().read(len, buffer)
-        if not received and self.on_half_close is not None:
-            self.on_half_close()
+        if not received and self._on_half_close is not None:
+            self._on_half_close()
             raise ssl.SSLWantReadError
         return received
 
