@@ -82,6 +82,13 @@ _newest_database() {
   _pytest newest_database-daemon -m "not slow"
 }
 
+# Run the tests of the places with a current rclone. The other parts use Debian's.
+_rclone() {
+  local prefix=$PROJECT/.cache/rclone
+  [ -x "$prefix/bin/rclone" ] || step "install rclone" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "rclone>=1.72"
+  PATH=$prefix/bin:$PATH _pytest rclone-daemon tests/snapshots tests/processes/test_snapshot_places.py
+}
+
 _ruff() { ruff check; }
 
 _mypy() { (cd daemon && mypy); }

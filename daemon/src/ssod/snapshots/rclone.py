@@ -22,7 +22,11 @@ from ssod.snapshots.file import HEAD_BYTES, About, read_heads
 # ssod tries again by itself. With --s3-no-check-bucket, rclone needs no right to create buckets, and a typing error creates none.
 _OPTIONS = ("--quiet", "--ask-password=false", "--retries=1", "--low-level-retries=2", "--s3-no-check-bucket")
 # A bucket with Object Lock requires a checksum with each upload. From a pipe, rclone sends it only in a multipart upload.
-_UPLOAD_OPTIONS = ("--s3-upload-cutoff=0",)
+# With KMS, an ETag is no MD5, and rclone would call the copy corrupted. places.py reads each copy back, and compares its SHA-256.
+_UPLOAD_OPTIONS = ("--s3-upload-cutoff=0", "--s3-use-multipart-etag=false")
+# Otherwise, rclone first asks whether the folder is a file. A user who is limited to the folder may not ask that. A slash at the
+# end would do the same, but does not pass through a remote such as `alias`.
+_IS_FOLDER = "--s3-no-head-object"
 _TIMEOUTS = ("--contimeout=10s", "--timeout=60s")
 _DIRECTORY_NOT_FOUND = 3  # an exit code of rclone
 
@@ -42,7 +46,7 @@ class RclonePlace:
         self._config = config
 
     def list_files(self) -> list[tuple[str, int]]:
-        arguments = ("lsjson", "--files-only", "--no-modtime", "--no-mimetype", "--", self._path)
+        arguments = ("lsjson", _IS_FOLDER, "--files-only", "--no-modtime", "--no-mimetype", "--", self._path)
         with self._run(*arguments, accepted=(0, _DIRECTORY_NOT_FOUND)) as output:
             listing = output.read()
         is_found = listing.rstrip().endswith(b"]")
@@ -58,7 +62,7 @@ class RclonePlace:
         if not names:
             return {}
         by_head = {(name.series[-8:], format_timestamp(name.taken_at), name.size): name for name in names}
-        arguments = ("cat", f"--head={HEAD_BYTES}", "--files-from-raw=-", "--", self._path)
+        arguments = ("cat", _IS_FOLDER, f"--head={HEAD_BYTES}", "--files-from-raw=-", "--", self._path)
         heads = b""
         with _memory_file() as wanted:
             wanted.write("".join(f"{name}\n" for name in names).encode())
@@ -69,7 +73,8 @@ class RclonePlace:
         return {name: abouts[head] for head, name in by_head.items() if head in abouts}
 
     def put(self, source: IO[bytes], name: SnapshotName) -> None:
-        with self._run("rcat", *_UPLOAD_OPTIONS, f"--size={name.size}", "--", join_path(self._path, str(name)), stdin=source):
+        arguments = ("rcat", _IS_FOLDER, *_UPLOAD_OPTIONS, f"--size={name.size}", "--", join_path(self._path, str(name)))
+        with self._run(*arguments, stdin=source):
             pass
 
     def delete(self, name: str) -> None:

@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - snapshots - an S3 user who is limited to the folder of the place also works with rclone 1.72 and newer.
+  - snapshots - a copy in a bucket that encrypts with KMS is no longer reported as corrupted.
