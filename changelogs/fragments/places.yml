@@ -2,3 +2,6 @@
 bugfixes:
   - snapshots - an S3 user who is limited to the folder of the place also works with rclone 1.72 and newer.
   - snapshots - a copy in a bucket that encrypts with KMS is no longer reported as corrupted.
+  - >-
+    recover.yml, restore_database.yml, drill.yml - systemd no longer reads a credential from ``/var/cache``, which the SELinux policy of Enterprise
+    Linux forbids. ``recover.yml --check`` starts the same unit as the real run.

@@ -16,7 +16,9 @@
   changed_when: false
 
 - name: Recover the SSO database
-  vars: *engine
+  vars:
+    <<: *engine
+    _sso_unit_properties: "{{ ['User=' ~ _sso_engine.user] + _sso_engine.properties }}"
   when: "'recovered' not in __sso_recovered.stdout_lines"
   block:
     - name: Make sure that there is a suitable ssod
@@ -26,28 +28,19 @@
       ansible.builtin.copy:
         src: "{{ item.src }}"
         dest: "{{ _sso_scratch }}/{{ item.dest }}"
-        owner: root
+        owner: "{{ item.owner }}"
         group: root
         mode: "0600"
       loop:
-        - {src: "{{ _sso_recover_dump }}", dest: dump}
-        - {src: "{{ _sso_recover_secret }}", dest: secret.age}
+        - {src: "{{ _sso_recover_dump }}", dest: dump, owner: root}
+        - {src: "{{ _sso_recover_secret }}", dest: secret.age, owner: "{{ _sso_engine.user }}"}
       loop_control:
         label: "{{ item.dest }}"
       changed_when: false
       diff: false
 
-    - name: Copy what opens the backup to the host, into memory
-      holdfast.sso.secret_copy:
-        src: "{{ item.0 }}"
-        dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
-        owner: root
-      loop: "{{ _sso_opener_files | zip(_sso_openers) | list }}"
-      loop_control:
-        label: "{{ item.1 }}"
-      vars:
-        ansible_remote_tmp: "{{ _sso_memory }}"
-      changed_when: false
+    - name: Copy what opens the backup to the host
+      ansible.builtin.import_tasks: proof/openers.yml
 
     - name: Restore the dump, under another name
       ansible.builtin.shell: "set -eu; umask 077; cd /\n{{ _sso_engine.restore }}"
@@ -67,6 +60,7 @@
     - name: Prove that the backup opens it
       ansible.builtin.command:
         argv: "{{ _sso_opening + ['exec ' ~ _sso_words, _sso_prover, 'secret', 'prove'] + _sso_opened_with }}"
+        stdin: "-"  # any text, so that systemd gets a pipe, as in proof/run.yml
       register: __sso_recovery_proof
       changed_when: false
 

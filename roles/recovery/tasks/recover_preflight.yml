@@ -49,6 +49,10 @@
     reasons: "{{ _sso_recovery_refusals }}"
   run_once: true
 
+- name: Try the unit that opens the backup, unless this run continues a recovery
+  ansible.builtin.include_tasks: recover/try_unit.yml
+  when: inventory_hostname == _sso_recovered_place and _sso_recover_sha256 not in __sso_holds.stdout_lines
+
 - name: Unpack the snapshot, unless this run continues a recovery
   ansible.builtin.include_tasks: recover/snapshot.yml
   when: _sso_recover_snapshot != '' and _sso_recover_sha256 not in _sso_holding.values() | flatten

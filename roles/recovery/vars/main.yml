@@ -35,8 +35,8 @@ _sso_secret_backups: "{{ _sso_abouts | holdfast.sso.secret_backups(query('ansibl
 # fileglob warns about a directory that does not exist.
 _sso_abouts: "{{ query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') if _sso_backup_dir is directory else [] }}"
 
-# The process that opens a backup runs in its own unit, without network and swap. It has a scratch directory on disk. It gets the backup and
-# its passphrase or key as credentials of systemd.
+# The process that opens a backup runs in its own unit, without network and swap. It has a scratch directory on disk, with the encrypted
+# backup. It gets the passphrase or key as credentials of systemd.
 _sso_sandbox:
   - PrivateTmp=yes
   - PrivateNetwork=yes
@@ -55,17 +55,20 @@ _sso_sandbox:
   - MemorySwapMax=0
   - LimitMEMLOCK=infinity
   - KeyringMode=private
-_sso_backup_handed_over: ["LoadCredential=secret.age:{{ _sso_scratch }}/secret.age"]
+# SELinux lets systemd read files below /run, but not those in the scratch directory.
 _sso_handed_over: >-
   {{ _sso_openers | zip(_sso_openers) | map('join', ':' ~ _sso_credentials_on_host ~ '/') | map('regex_replace', '^', 'LoadCredential=') | list }}
+# Every unit of this role starts with this command, so that a drill and check mode meet the same obstacles as a recovery. The task sets
+# _sso_unit_properties, and appends the program. It starts through env, because SELinux gives a unit that starts with a shell another domain.
+_sso_in_unit: >-
+  {{ ['systemd-run', '--wait', '--pipe', '--quiet', '--collect', '--unit=' ~ _sso_proof_unit]
+     + (_sso_sandbox + _sso_handed_over + _sso_unit_properties) | map('regex_replace', '^', '--property=') | list + ['/usr/bin/env'] }}
 # The real environment may be on the same host, so the proof gets no access to it.
 _sso_proof_limits:
   - CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_CHOWN
   - "InaccessiblePaths=-/etc/ssod -/var/lib/ssod -/run/ssod -/etc/postgresql -/var/lib/postgresql -/var/lib/pgsql -/run/postgresql -/var/backups"
   - "BindReadOnlyPaths={{ _sso_scratch }}/passwd:/etc/passwd"
   - "ReadWritePaths=-{{ _sso_scratch }}/unpacked"
-# A snapshot contains its backup.
-_sso_proof_properties: "{{ _sso_sandbox + _sso_handed_over + _sso_proof_limits + ([] if _sso_proved_engine == 'snapshot' else _sso_backup_handed_over) }}"
 # The directory on the control node that gets the files of a proof. Usually there is none.
 _sso_kept_in: ""
 _sso_scratch_rclone: "{{ _sso_scratch }}/rclone/usr/bin"
@@ -145,13 +148,10 @@ _sso_restored_operator: "{{ hostvars[_sso_restored_master].sso_operator | defaul
 
 # The command and options that open the restored database. The database has a temporary name until it is ready for the new servers. In
 # PostgreSQL, ssod owns everything in it.
-_sso_opening: >-
-  {{ ['systemd-run', '--wait', '--pipe', '--quiet', '--collect', '--unit=' ~ _sso_proof_unit, '--uid=' ~ _sso_engine.user]
-     + (_sso_sandbox + _sso_backup_handed_over + _sso_handed_over + _sso_engine.properties) | map('regex_replace', '^', '--property=') | list
-     + ['/bin/sh', '-c'] }}
+_sso_opening: "{{ _sso_in_unit + ['/bin/sh', '-c'] }}"
 # Only the shell inside the unit knows the directory of the credentials.
 _sso_words: >-
-  "$0" "$@" --json "$CREDENTIALS_DIRECTORY"/secret.age
+  "$0" "$@" --json {{ _sso_scratch }}/secret.age
   {{ [_sso_opener ~ ' "$CREDENTIALS_DIRECTORY"/'] | product(_sso_openers) | map('join') | join(' ') }}
 _sso_opened_with: ["--database", "{{ _sso_engine.url }}"]
 _sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/postgresql&port={{ _sso_cluster.port | default('') }}&options=-c%20role%3Dssod"

@@ -1,16 +1,7 @@
 ---
 # Runs sso-prove on the dump or the snapshot in the scratch place, and writes the result to _sso_proof.
-- name: Copy what opens the backup to the host, into memory
-  holdfast.sso.secret_copy:
-    src: "{{ item.0 }}"
-    dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
-    owner: root
-  loop: "{{ _sso_opener_files | zip(_sso_openers) | list }}"
-  loop_control:
-    label: "{{ item.1 }}"
-  vars:
-    ansible_remote_tmp: "{{ _sso_memory }}"
-  changed_when: false
+- name: Copy what opens the backup to the host
+  ansible.builtin.import_tasks: proof/openers.yml
 
 - name: Record how long the copying took
   ansible.builtin.set_fact:
@@ -19,10 +10,11 @@
 - name: Restore the dump and open it with the backup  # noqa: risky-shell-pipe
   # SELinux may not let systemd pass on an open file, so use a pipe. If cat fails, the proof refuses the incomplete input.
   ansible.builtin.shell: >-
-    cat {{ _sso_proof_input | ansible.builtin.quote }} | systemd-run --wait --pipe --quiet --collect --unit={{ _sso_proof_unit }}
-    {{ _sso_proof_properties | map('regex_replace', '^', '--property=') | map('ansible.builtin.quote') | join(' ') }}
+    cat {{ _sso_proof_input | ansible.builtin.quote }} | {{ _sso_in_unit | map('ansible.builtin.quote') | join(' ') }}
     /usr/bin/python3 -I {{ _sso_scratch }}/sso-prove {{ _sso_proved_engine }} {{ _sso_prover }}
     {{ _sso_opener }} {{ sso_drill_sample | int }}
+  vars:
+    _sso_unit_properties: "{{ _sso_proof_limits }}"
   register: __sso_proof_run
   changed_when: false
   failed_when: false  # the caller evaluates the result

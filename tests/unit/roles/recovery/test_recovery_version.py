@@ -64,8 +64,7 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
     for name, answer in programs.items():
         (directory / name).write_text(f"#!/bin/sh\ncat <<'END'\n{answer}\nEND\n")
         (directory / name).chmod(0o755)
-    for name in ("secret.age", "passphrase"):
-        (directory / name).touch()
+    (directory / "secret.age").touch()  # the passphrase is missing, so every run is refused before it starts a unit on this machine
     (directory / "database.dump").write_bytes(dump)
     host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     groups = {name: {"hosts": {"db1": host}} for name in ("sso_database", "sso_servers")}
@@ -86,7 +85,7 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
     (directory / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", str(directory / "hosts.json"), str(directory / "play.json")]
     done = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
-    assert done.returncode in (0, 2), done.stderr
+    assert "what opens the backup is not on this control node" in " ".join(done.stdout.split()), done.stdout + done.stderr
     return done.stdout
 
 

@@ -1,0 +1,12 @@
+---
+- name: Copy what opens the backup to the host, into memory
+  holdfast.sso.secret_copy:
+    src: "{{ item.0 }}"
+    dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
+    owner: root
+  loop: "{{ _sso_opener_files | zip(_sso_openers) | list }}"
+  loop_control:
+    label: "{{ item.1 }}"
+  vars:
+    ansible_remote_tmp: "{{ _sso_memory }}"
+  changed_when: false

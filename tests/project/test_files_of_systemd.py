@@ -1,0 +1,64 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The roles let systemd open only files that the SELinux policy of Enterprise Linux allows it. No test host enforces a policy, so this reads
+the roles. In the policy of CentOS Stream 9, `init_t` may read files below /etc and /run, and run the programs in /usr/bin. It may not
+read `var_t`, the label of /var/cache.
+"""
+
+from __future__ import annotations
+
+import pathlib
+import re
+
+import pytest
+import yaml
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar, trust_as_template
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+OPENS_A_FILE = re.compile(r"\b(?:LoadCredential\w*|ImportCredential|EnvironmentFile|Standard(?:Input|Output|Error)|OpenFile|PIDFile|RootImage)=")
+SOURCES = {
+    str(path.relative_to(ROOT)): re.sub(r"(?m)^\s*[#;].*", "", path.read_text(encoding="utf-8"))
+    for pattern in ("playbooks/*.yml", "roles/*/[dfhtv]*/**/*")
+    for path in ROOT.glob(pattern)
+    if path.is_file() and path.suffix != ".pyc"
+}
+
+
+def trusted(value: object) -> object:
+    if isinstance(value, list):
+        return [trusted(each) for each in value]
+    if isinstance(value, dict):
+        return {name: trusted(each) for name, each in value.items()}
+    return trust_as_template(value) if isinstance(value, str) else value
+
+
+def evaluate(role: str, expression: str, **given: object) -> list[str]:
+    variables = trusted(yaml.safe_load(SOURCES[f"roles/{role}/vars/main.yml"]) | given)
+    return list(Templar(DataLoader(), variables).evaluate_expression(trust_as_template(expression)))
+
+
+def count_in_sources(pattern: re.Pattern[str]) -> dict[str, int]:
+    return {name: count for name, text in SOURCES.items() if (count := len(pattern.findall(text)))}
+
+
+def test_no_other_setting_lets_systemd_open_a_file() -> None:
+    """If you add one, test its path below."""
+    assert count_in_sources(OPENS_A_FILE) == {"roles/recovery/vars/main.yml": 1, "roles/server/templates/sealing.conf.j2": 1}
+
+
+def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
+    assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1}
+
+
+def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_program_of_usr() -> None:
+    command = evaluate("recovery", "_sso_in_unit", _sso_opener_files=["share", "other share"], _sso_unit_properties=[])
+    assert [word.rpartition(":")[2] for word in command if OPENS_A_FILE.search(word)] == ["/run/holdfast-proof/opener-0", "/run/holdfast-proof/opener-1"]
+    assert command[-1] == "/usr/bin/env"
+
+
+@pytest.mark.parametrize("expression", ["_sso_sealing_keys", "[_sso_sealing_key, _sso_sealing_pin]"])
+def test_ssod_loads_credentials_only_from_etc(expression: str) -> None:
+    assert {str(pathlib.PurePath(path).parent) for path in evaluate("server", expression, sso_sealing_with_key="auto")} == {"/etc/ssod"}
