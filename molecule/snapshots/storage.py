@@ -1,14 +1,17 @@
-"""Sets up the host `storage`: SeaweedFS as an S3 server, and OpenSSH as an SFTP server. Writes the rclone.conf that reaches them."""
+"""Sets up the host `storage`: SeaweedFS as an S3 server, and OpenSSH as an SFTP server. Writes the rclone.conf that reaches them, and its files."""
 
 from __future__ import annotations
 
 import configparser
 import hashlib
 import json
+import os
 import secrets
 import shutil
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 
 from support.environment import Environment
 from support.hosts import PROJECT
@@ -22,7 +25,8 @@ PACKAGE = "seaweedfs=4.18=hfc2019e_0"
 SHA256 = "a2493e2560472d9ff5db5b1f46f6ce1ebbd3ac6fd9341a4e541b5da903ca4817"
 UNIT = """[Service]
 ExecStart=/usr/local/bin/weed server -dir=/var/lib/weed -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=32 \\
-  -s3 -s3.ip.bind={address} -s3.port={port} -s3.port.iceberg=0 -s3.config=/etc/weed-s3.json
+  -s3 -s3.ip.bind={address} -s3.port={port} -s3.port.iceberg=0 -s3.config=/etc/weed-s3.json \\
+  -s3.cert.file=/etc/weed.pem -s3.key.file=/etc/weed.key
 StateDirectory=weed
 """
 NO_DELETING = {
@@ -44,7 +48,20 @@ def fetch_seaweedfs() -> bytes:
     return program
 
 
-def start_s3(env: Environment) -> dict[str, dict[str, str]]:
+def make_certificate(env: Environment, files: Path) -> None:
+    """A private CA signs the certificate of the S3 server."""
+    request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "30"]
+    with tempfile.TemporaryDirectory() as directory:
+        ca = ["-subj", "/CN=CA of the storage", "-keyout", "ca.key", "-out", files / "ca.pem"]
+        server = ["-subj", f"/CN={HOST}", "-keyout", "weed.key", "-out", "weed.pem", "-CA", files / "ca.pem", "-CAkey", "ca.key"]
+        server += ["-addext", f"subjectAltName=IP:{env.address(HOST)}", "-addext", "basicConstraints=CA:FALSE"]
+        for options in (ca, server):
+            subprocess.run([*request, *options], cwd=directory, capture_output=True, check=True)
+        for name in ("weed.key", "weed.pem"):
+            env.ssh(HOST, f"umask 077 && cat >/etc/{name}", stdin=Path(directory, name).read_bytes())
+
+
+def start_s3(env: Environment, files: Path) -> dict[str, dict[str, str]]:
     """Returns two remotes. `s3` may do everything in its bucket, and `append` cannot delete in its own."""
     keys = {user: secrets.token_hex(20) for user in ("admin", "s3", "append")}
     rights = {"admin": ["Admin"]} | {
@@ -54,13 +71,15 @@ def start_s3(env: Environment) -> dict[str, dict[str, str]]:
     env.ssh(HOST, "umask 077 && cat >/etc/weed-s3.json", stdin=json.dumps({"identities": users}).encode())
     env.ssh(HOST, "cat >/usr/local/bin/weed && chmod 0755 /usr/local/bin/weed", stdin=fetch_seaweedfs())
     env.ssh(HOST, "cat >/etc/systemd/system/weed.service", stdin=UNIT.format(address=env.address(HOST), port=PORT).encode())
+    make_certificate(env, files)
     # Without this route, the host reaches only the other test hosts.
     env.ssh(HOST, "ip route del default && systemctl start weed")
-    endpoint = f"http://{env.address(HOST)}:{PORT}"
+    endpoint = f"https://{env.address(HOST)}:{PORT}"
 
     def put(path: str, body: str = "") -> bool:
         curl = ["curl", "--silent", "--fail", "--noproxy", "*", "--config", "-", "--aws-sigv4", "aws:amz:us-east-1:s3", "-X", "PUT", "--data", body]
         curl += ["--header", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}"]  # older versions of curl do not add it
+        curl += ["--cacert", str(files / "ca.pem")]
         return subprocess.run([*curl, f"{endpoint}/{path}"], input=f"user = admin:{keys['admin']}".encode(), check=False).returncode == 0
 
     wait_for(lambda: put("snapshots"), "the S3 server makes a bucket")
@@ -70,25 +89,28 @@ def start_s3(env: Environment) -> dict[str, dict[str, str]]:
     return {user: remote | {"access_key_id": user, "secret_access_key": keys[user]} for user in ("s3", "append")}
 
 
-def start_sftp(env: Environment) -> dict[str, dict[str, str]]:
+def start_sftp(env: Environment, files: Path) -> dict[str, dict[str, str]]:
     """Returns the remote of a user who can run no commands."""
     env.ssh(HOST, "useradd --create-home --password '*' keeper && runuser -u keeper -- mkdir /home/keeper/.ssh /home/keeper/snapshots")
     env.ssh(HOST, "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/keeper")
     env.ssh(HOST, """echo "restrict,command=\\"internal-sftp\\" $(cat /etc/ssh/keeper.pub)" >/home/keeper/.ssh/authorized_keys""")
-    key = env.ssh(HOST, "cat /etc/ssh/keeper").replace("\n", "\\n")
-    return {"sftp": {"type": "sftp", "host": env.address(HOST), "user": "keeper", "key_pem": key, "shell_type": "none"}}
+    (files / "keeper").write_bytes(env.ssh_bytes(HOST, "cat /etc/ssh/keeper"))
+    (files / "known_hosts").write_bytes(env.ssh_bytes(HOST, f"sed 's/^/{env.address(HOST)} /' /etc/ssh/ssh_host_*_key.pub"))
+    paths = {"key_file": "${RCLONE_CONFIG_DIR}/rclone.d/keeper", "known_hosts_file": "${RCLONE_CONFIG_DIR}/rclone.d/known_hosts"}
+    return {"sftp": {"type": "sftp", "host": env.address(HOST), "user": "keeper", "shell_type": "none", **paths}}
 
 
 def main() -> None:
     scenario = Scenario("snapshots")
     env = Environment(scenario.environment, *scenario.inventories)
     config = configparser.ConfigParser(interpolation=None)
-    config.read_dict(start_s3(env) | start_sftp(env))
-    for path in (Storage(env).config, env.state / "control" / "rclone.conf"):
-        path.parent.mkdir(mode=0o700, exist_ok=True)
-        path.touch(mode=0o600)
-        with path.open("w", encoding="utf-8") as file:
-            config.write(file)
+    storage = Storage(env)
+    os.umask(0o077)
+    storage.files.mkdir(parents=True)
+    config.read_dict(start_s3(env, storage.files) | start_sftp(env, storage.files))
+    with storage.config.open("w", encoding="utf-8") as file:
+        config.write(file)
+    shutil.copytree(storage.config.parent, env.state / "control", dirs_exist_ok=True)
 
 
 if __name__ == "__main__":

@@ -78,6 +78,8 @@ def _files_to_keep(run: SiteRun) -> list[str]:
         rows.append(f"the passphrase of the backup and the snapshots, apart from them: {_describe_file(run.passphrase_file)}")
     if any(place["kind"] == "rclone" for place in _places(run)):
         rows.append(f"the credentials of the places for snapshots: {_describe_file(run.rclone_config)}")
+        if (files := pathlib.Path(run.rclone_config).with_name("rclone.d")).is_dir():
+            rows.append(f"the other files of these places: {files}")
     return ["Copy from this control node to a safe place:", *(f"  {row}" for row in rows)] if rows else []
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
+import socket
+import ssl
 import threading
 from collections.abc import Iterator
 from datetime import timedelta
@@ -14,6 +16,7 @@ from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
+from pki import Authority
 from snapshot_fixtures import private_file
 
 from ssod.core.snapshots import Retention, SnapshotName, parse_snapshot_name
@@ -39,6 +42,11 @@ class Bucket(ThreadingHTTPServer):
         self.objects: dict[str, bytes] = {}
         self.forbidden: list[str] = []
         self.damages_uploads = False
+        self.tls: ssl.SSLContext | None = None
+
+    def get_request(self) -> tuple[socket.socket, object]:
+        connection, address = super().get_request()
+        return self.tls.wrap_socket(connection, server_side=True) if self.tls else connection, address
 
 
 class BucketHandler(BaseHTTPRequestHandler):
@@ -74,7 +82,7 @@ class BucketHandler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(b"" if self.command == "HEAD" else content)
 
-    do_DELETE = do_GET = do_HEAD = do_POST = do_PUT = answer  # noqa: N815
+    do_DELETE = do_GET = do_HEAD = do_POST = do_PUT = answer
 
     def log_message(self, *_: object) -> None:
         pass
@@ -122,3 +130,22 @@ def test_copy_that_the_bucket_has_damaged_does_not_count(bucket: Bucket, tmp_pat
     with pytest.raises(SnapshotFailed, match="the copy was read back, and it is damaged"):
         save(RclonePlace(FOLDER, write_config(tmp_path, f"http://127.0.0.1:{bucket.server_port}")), tmp_path, NAME)
     assert bucket.objects == {}
+
+
+@pytest.mark.parametrize("trusted_in", ["rclone.d", "host", "nowhere"])
+def test_private_ca_is_trusted_in_addition_to_those_of_the_host(
+    trusted_in: str, bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    authority, context = Authority(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authority.issue(tmp_path, "bucket"))
+    bucket.tls = context
+    for directory in ("rclone.d", "host"):
+        (tmp_path / directory).mkdir()
+        (authority if directory == trusted_in else Authority(directory)).write(tmp_path / directory / "ca.pem")
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path / "host"))
+    place = RclonePlace(FOLDER, write_config(tmp_path, f"https://127.0.0.1:{bucket.server_port}"))
+    if trusted_in == "nowhere":
+        with pytest.raises(SnapshotFailed, match="certificate signed by unknown authority"):
+            place.list_files()
+    else:
+        assert place.list_files() == []

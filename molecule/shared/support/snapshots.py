@@ -15,6 +15,7 @@ from .hosts import HostError
 from .waiting import wait_for_no_problem
 
 BUCKET, ARCHIVE, SFTP = "s3:snapshots/holdfast", "append:archive", "sftp:snapshots"
+SSH_KEY = "the SSH key of sftp"
 VALUES = "/v1/applications/payroll/config"
 FIELDS = [{"name": "password", "masked": True}]
 
@@ -86,16 +87,17 @@ class Storage:
 
     def __init__(self, env: Environment) -> None:
         self.config = env.state / "safe" / "rclone.conf"
+        self.files = self.config.with_name("rclone.d")
 
     @property
     def secrets(self) -> dict[str, bytes]:
         remotes = configparser.ConfigParser(interpolation=None)
         remotes.read(self.config)
         keys = {f"the secret key of {name}": remotes[name]["secret_access_key"] for name in ("s3", "append")}
-        return {name: key.encode() for name, key in (keys | {"the SSH key of sftp": remotes["sftp"]["key_pem"].split("\\n")[4]}).items()}
+        return {name: key.encode() for name, key in keys.items()} | {SSH_KEY: (self.files / "keeper").read_bytes().splitlines()[4]}
 
     def rclone(self, *arguments: str, stdin: bytes = b"") -> bytes:
-        command = ["rclone", f"--config={self.config}", "--retries=1", *arguments]
+        command = ["rclone", f"--config={self.config}", f"--ca-cert={self.files}/ca.pem", "--retries=1", *arguments]
         done = subprocess.run(command, input=stdin, capture_output=True, env={"PATH": os.environ["PATH"]}, check=False)
         if done.returncode != 0:
             raise HostError(f"rclone {' '.join(arguments)}: {done.stderr.decode()}")

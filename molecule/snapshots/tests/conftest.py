@@ -9,7 +9,7 @@ import pyrage
 import pytest
 from support.environment import Environment
 from support.leaks import LeakSearch
-from support.snapshots import Storage, create_application, store, wait_until_saved
+from support.snapshots import SSH_KEY, Storage, create_application, store, wait_until_saved
 
 
 @pytest.fixture(scope="session")
@@ -20,7 +20,7 @@ def storage(env: Environment) -> Storage:
 @pytest.fixture(scope="session", autouse=True)
 def _first_value(env: Environment, storage: Storage, leak_search: LeakSearch) -> None:
     leak_search.secrets |= storage.secrets
-    leak_search.homes |= dict.fromkeys(storage.secrets, "/etc/ssod/rclone.conf")
+    leak_search.homes |= dict.fromkeys(storage.secrets, "/etc/ssod/rclone.conf") | {SSH_KEY: "/etc/ssod/rclone.d/keeper"}
     create_application(env, "m1")
     store(env, "m1", "first", "of the first test")
 

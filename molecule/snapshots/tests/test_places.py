@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import secrets
+import shutil
 from typing import Any
 
 import pytest
@@ -47,6 +48,36 @@ def test_sftp_place_keeps_the_last_two_and_the_files_of_others(env: Environment,
     names = [create_snapshot(env) for _ in range(2)]
     assert storage.names(SFTP) == [*names, "notes.snapshot"]
     assert len(storage.names(BUCKET)) > 2
+
+
+def test_files_of_rclone_follow_the_control_node(env: Environment, storage: Storage) -> None:
+    """The configuration gets a new name for the key, and the known hosts get a wrong key."""
+    control, master = env.state / "control", env.master()
+
+    def files() -> set[str]:
+        return {
+            " ".join(env.ssh(host, "cd /etc/ssod/rclone.d && stat --format='%n %a %U:%G' . *").split("\n")).strip()
+            for host in env.servers
+        }
+
+    def expected(key: str) -> set[str]:
+        return {". 750 root:ssod " + " ".join(f"{name} 640 root:ssod" for name in ("ca.pem", key, "known_hosts"))}
+
+    (control / "rclone.d/keeper").rename(control / "rclone.d/key")
+    (control / "rclone.conf").write_text(storage.config.read_text().replace("rclone.d/keeper", "rclone.d/key"))
+    (control / "rclone.d/known_hosts").write_text(f"{env.address('storage')} {env.ssh('storage', 'cat /etc/ssh/keeper.pub')}\n")
+    predicted = env.run_playbook("site", "--check", "--diff")
+    assert files() == expected("keeper")
+    run = env.run_playbook("site", "--diff")
+    assert (files(), sorted(predicted.changes)) == (expected("key"), sorted(run.changes))
+    assert f"{SFTP}: FAILS" in run.text
+    assert "knownhosts: key mismatch" in places(env, master)[SFTP]["error"]
+
+    (control / "rclone.d/key").unlink()
+    shutil.copytree(storage.files, control / "rclone.d", dirs_exist_ok=True)
+    shutil.copy(storage.config, control)
+    assert f"{SFTP}: works" in env.run_playbook("site").text
+    assert files() == expected("keeper")
 
 
 @pytest.mark.parametrize(

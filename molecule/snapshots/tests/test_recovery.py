@@ -14,7 +14,7 @@ from typing import NamedTuple
 import pytest
 from support.environment import Environment
 from support.report import Report
-from support.snapshots import BUCKET, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
+from support.snapshots import BUCKET, SFTP, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
 from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
@@ -119,9 +119,24 @@ def test_file_that_does_not_open_is_refused_before_anything_changes(env: Environ
     assert traces(env) == []
 
 
+def test_check_mode_meets_a_rule_of_the_database_host_that_blocks_the_credentials(env: Environment, disaster: Disaster) -> None:
+    """No test host has SELinux, so a drop-in makes systemd fail to load a credential."""
+    directory = "/run/systemd/system/holdfast-proof.service.d"
+    env.ssh(
+        "new-db",
+        f"mkdir {directory} && cat >{directory}/fail.conf && systemctl daemon-reload",
+        stdin=b"[Service]\nLoadCredential=other:/missing\n",
+    )
+    refusal = env.run_failing_playbook("recover", *disaster.options(), "--check")
+    env.ssh("new-db", f"rm -r {directory} && systemctl daemon-reload")
+    assert "systemd on new-db cannot run the unit that opens the backup (status 243" in refusal.text
+    assert traces(env) == []
+
+
 def test_check_mode_opens_the_snapshot_and_changes_nothing(env: Environment, disaster: Disaster) -> None:
-    run = env.run_playbook("recover", *disaster.options(), "--check")
-    assert f"recovering from {BUCKET}/{disaster.snapshot}" in run.text
+    """This place needs a key and known hosts. The bucket of the other tests needs a CA."""
+    run = env.run_playbook("recover", *disaster.options(SFTP), "--check")
+    assert f"recovering from {SFTP}/{disaster.snapshot.rsplit('-', 2)[0]}" in run.text
     assert run.changed > 0
     assert traces(env) == []
 

@@ -82,7 +82,7 @@ argument_specs:
           - It is a file on the control node, C(PLACE/NAME), or a place, which stands for its newest snapshot. The first server reads the place.
         type: str
       sso_snapshot_rclone_config: &rclone_config
-        description: File on the control node with the remotes of rclone. By default C(rclone.conf) in O(sso_control_dir).
+        description: File on the control node with the remotes of rclone, beside its directory C(rclone.d). By default C(rclone.conf) in O(sso_control_dir).
         type: path
       sso_recover_dump: &dump
         description: The dump of the SSO database on the control node.

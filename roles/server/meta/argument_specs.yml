@@ -260,6 +260,7 @@ argument_specs:
         description:
           - File on the control node with the configuration of rclone, which has the credentials of the places. You can encrypt it with
             Ansible Vault. By default C(rclone.conf) in C(sso_control_dir).
+          - Keys, known hosts and a private CA for the remotes are in the directory C(rclone.d) beside it.
         type: path
       sso_snapshot_interval:
         description: After a snapshot, the master waits at least this many seconds before it saves the next changes.

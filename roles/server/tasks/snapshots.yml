@@ -20,18 +20,50 @@
     manager: "{{ _sso_os.package_manager }}"
   when: _sso_needs_rclone and not _sso_rclone_programs | intersect(__sso_state.host.files)
 
-- name: Install the configuration of rclone
-  holdfast.sso.secret_copy:
-    src: "{{ _sso_rclone_source }}"
-    dest: "{{ _sso_rclone_config }}"
-    owner: root
-    group: "{{ _sso_user }}"
-    mode: "0640"
-  register: __sso_rclone_config
+- name: Configure rclone
   when: _sso_needs_rclone
+  block:
+    - name: Find the files that belong to the configuration of rclone
+      holdfast.sso._rclone_files:
+        config: "{{ _sso_rclone_source }}"
+      register: __sso_rclone_files
+
+    - name: Make the directory for these files
+      ansible.builtin.file:
+        path: "{{ _sso_rclone_directory }}"
+        state: directory
+        owner: root
+        group: "{{ _sso_user }}"
+        mode: "0750"
+      when: __sso_rclone_files.paths | length > 0
+
+    # The configuration is last, because ssod may start rclone at any moment.
+    - name: Install the configuration of rclone, and its files
+      holdfast.sso.secret_copy:
+        src: "{{ item }}"
+        dest: "{{ _sso_rclone_config if item == _sso_rclone_source else _sso_rclone_directory ~ '/' ~ item | basename }}"
+        owner: root
+        group: "{{ _sso_user }}"
+        mode: "0640"
+      loop: "{{ __sso_rclone_files.paths + [_sso_rclone_source] }}"
+      register: __sso_rclone_config
+
+    - name: Find the files that no longer belong to it
+      ansible.builtin.find:
+        paths: "{{ _sso_rclone_directory }}"
+        excludes: "{{ __sso_rclone_files.names }}"
+      register: __sso_stale_rclone_files
+      when: _sso_rclone_directory in __sso_state.host.files
+
+    - name: Remove the files that no longer belong to it
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop: "{{ __sso_stale_rclone_files.files | default([]) | map(attribute='path') | sort }}"
+      register: __sso_rclone_removal
 
 - name: Record whether the places must be tried at the end of the run
   ansible.builtin.set_fact:
     _sso_snapshot_settings_changed: >-
-      {{ _sso_plan.changed or __sso_rclone_config is changed or __sso_snapshot_directories is changed
+      {{ _sso_plan.changed or __sso_rclone_config is changed or __sso_rclone_removal is changed or __sso_snapshot_directories is changed
          or __sso_snapshot_directories.needs_restart | default(false) }}

@@ -70,6 +70,7 @@ _sso_logrotate: /etc/logrotate.d/ssod
 
 _sso_snapshot_key: "{{ _sso_etc }}/snapshot-key.json"
 _sso_rclone_config: "{{ _sso_etc }}/rclone.conf"
+_sso_rclone_directory: "{{ _sso_etc }}/rclone.d"
 _sso_rclone_source: "{{ sso_snapshot_rclone_config | holdfast.sso.full_path }}"
 _sso_takes_snapshots: "{{ sso_snapshots | bool and sso_may_become_master | bool }}"
 _sso_snapshot_places: "{{ sso_snapshot_places | holdfast.sso.snapshot_places }}"
@@ -77,7 +78,8 @@ _sso_snapshot_directories: "{{ _sso_snapshot_places | map(attribute='path') | se
 _sso_needs_rclone: "{{ _sso_takes_snapshots and _sso_snapshot_places | length > _sso_snapshot_directories | length }}"
 _sso_rclone_programs: [/usr/bin/rclone, /usr/local/bin/rclone]
 _sso_snapshot_leftovers: >-
-  {{ (([] if _sso_takes_snapshots else [_sso_snapshot_key]) + ([] if _sso_needs_rclone else [_sso_rclone_config])) | select('in', __sso_state.host.files) }}
+  {{ (([] if _sso_takes_snapshots else [_sso_snapshot_key]) + ([] if _sso_needs_rclone else [_sso_rclone_config, _sso_rclone_directory]))
+     | select('in', __sso_state.host.files) }}
 _sso_has_snapshot_work: "{{ (_sso_takes_snapshots and _sso_snapshot_places | length > 0) or _sso_snapshot_leftovers | length > 0 }}"
 
 _sso_server_keys_file: "{{ _sso_etc }}/tls/server-keys"
@@ -103,7 +105,7 @@ _sso_state_to_read:
   root: "{{ _sso_root }}"
   hashed: "{{ _sso_all_files | map(attribute='dest') | product(['', '.next']) | map('join') + [_sso_sealing_token] }}"
   listed: >-
-    {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config] + _sso_rclone_programs
+    {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config, _sso_rclone_directory] + _sso_rclone_programs
        + (_sso_directories + [_sso_backups_parent]) | map(attribute='dest') }}
   accounts: ["{{ _sso_user }}", "{{ sso_operator }}"]
   pin_file: "{{ sso_sealing_pin_file | default('', true) }}"

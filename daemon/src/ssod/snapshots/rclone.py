@@ -28,6 +28,8 @@ _UPLOAD_OPTIONS = ("--s3-upload-cutoff=0", "--s3-use-multipart-etag=false")
 # end would do the same, but does not pass through a remote such as `alias`.
 _IS_FOLDER = "--s3-no-head-object"
 _TIMEOUTS = ("--contimeout=10s", "--timeout=60s")
+# Beside the configuration. Debian's rclone has no setting of a remote for a CA.
+_PRIVATE_CA = "rclone.d/ca.pem"
 _DIRECTORY_NOT_FOUND = 3  # an exit code of rclone
 
 _SECRET_SETTING_PATTERN = re.compile(r"^\s*\w*(?:pass|secret|key|token|sas|cred|string)\w*\s*[=:]\s*(\S.{3,}?)\s*$", re.M | re.I)
@@ -87,7 +89,9 @@ class RclonePlace:
         command = ["rclone", *([f"--config={self._config}"] if self._config else []), *_OPTIONS, *_TIMEOUTS, *arguments]
         with _memory_file() as errors:
             try:
-                process = subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=errors)  # noqa: S603  no shell
+                process = subprocess.Popen(  # noqa: S603  no shell
+                    command, stdin=stdin, stdout=subprocess.PIPE, stderr=errors, env=os.environ | self._ca_variables()
+                )
             except FileNotFoundError:
                 raise SnapshotFailed("rclone is not installed", next_step="install it, or run site.yml") from None
             try:
@@ -98,6 +102,11 @@ class RclonePlace:
                     errors.seek(0)
                     message = self._clean_message(errors.read().decode(errors="replace")) or f"status {process.returncode}"
                     raise SnapshotFailed(f"rclone {arguments[0]} failed: {message}") from None
+
+    def _ca_variables(self) -> dict[str, str]:
+        """rclone still trusts the host's CAs, which other remotes may need. With --ca-cert, it would not."""
+        ca = os.path.join(os.path.dirname(self._config), _PRIVATE_CA) if self._config else ""
+        return {"SSL_CERT_FILE": ca} if os.path.exists(ca) else {}
 
     def _clean_message(self, message: str) -> str:
         try:

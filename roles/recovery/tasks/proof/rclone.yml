@@ -1,9 +1,16 @@
 ---
-- name: Copy the configuration of rclone to the host, into memory
+- name: Find the files that belong to the configuration of rclone
+  holdfast.sso._rclone_files:
+    config: "{{ _sso_rclone_config }}"
+  register: __sso_rclone_files
+
+- name: Copy the configuration of rclone and its files to the host, into memory
   holdfast.sso.secret_copy:
-    src: "{{ _sso_rclone_config }}"
-    dest: "{{ _sso_credentials_on_host }}/rclone.conf"
+    src: "{{ item }}"
+    # With a slash at the end, the directory is made.
+    dest: "{{ _sso_credentials_on_host }}/{{ 'rclone.conf' if item == _sso_rclone_config else 'rclone.d/' }}"
     owner: root
+  loop: "{{ [_sso_rclone_config] + __sso_rclone_files.paths }}"
   vars:
     ansible_remote_tmp: "{{ _sso_memory }}"
   changed_when: false

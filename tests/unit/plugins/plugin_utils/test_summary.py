@@ -88,6 +88,12 @@ def test_only_a_place_with_a_snapshot_counts(summarize: Summarize, places: list[
     assert line in summarize({"m1": report(*places)})
 
 
+def test_files_of_rclone_are_among_those_to_keep(summarize: Summarize, tmp_path: pathlib.Path) -> None:
+    assert "rclone.d" not in summarize({"m1": report(place("s3:b", "rclone"))})
+    (tmp_path / "rclone.d").mkdir()
+    assert "the other files of these places: ./rclone.d" in summarize({"m1": report(place("s3:b", "rclone"))})
+
+
 def test_snapshots_that_are_off_are_named(summarize: Summarize) -> None:
     assert "Snapshots: OFF. " in summarize({"m1": report(snapshots=None)})
 
