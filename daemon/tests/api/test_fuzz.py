@@ -174,6 +174,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("GET", "/v1/snapshots", None),
     ("GET", "/v1/snapshots/status", None),
     ("GET", "/v1/peer/snapshots", None),
+    ("GET", "/v1/peer/snapshots/removal", None),
     ("POST", "/v1/peer/snapshots", {"name": "n", "sha256": "s", "offset": 0, "content": ""}),
     ("POST", "/v1/peer/notice", {"master": "m1", "epoch": 1}),
     ("POST", "/v1/look", {"selftest": True}),

@@ -178,6 +178,7 @@ PATHS_WITHOUT_ROLE = {
     ("GET", "/v1/status"),
     ("GET", "/v1/snapshots/status"),
     ("GET", "/v1/peer/snapshots"),
+    ("GET", "/v1/peer/snapshots/removal"),
     ("POST", "/v1/peer/snapshots"),
     ("GET", "/v1/master"),
     ("GET", "/v1/master/fitness"),

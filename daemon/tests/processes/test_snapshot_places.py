@@ -8,6 +8,7 @@ import signal
 import socket
 import subprocess
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -116,6 +117,37 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
     assert wait_until_saved(plain, str(share))[str(share)]["snapshot"] > newest
     wait_for(lambda: len(sent()) == 2, "the end of the event is sent")
     assert ssoctl("check-health", "--certificate-days", "0", server=plain).returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_failure_to_remove_old_snapshots_is_reported_everywhere_until_it_ends(fleet: FleetFactory, tmp_path: Path) -> None:
+    (share := tmp_path / "share").mkdir()
+    servers = fleet("m1", "m2", "s1", prepare=with_snapshots("interval = 86400", "keep_last = 1", "keep_daily = 0", place(share)))
+    master, plain = servers["m1"], servers["s1"]
+    wait_until_saved(master, "server m2", str(share))
+    old = create(master)[0]
+    with ExitStack() as mounts:
+        for file in (share / old, servers["m2"].root / "snapshots" / old):  # even root cannot remove a mount point
+            subprocess.run(["/bin/mount", "--bind", file, file], check=True)
+            mounts.callback(subprocess.run, ["/bin/umount", file], check=True)
+        assert ssoctl("snapshot", "create", server=master).returncode == 0
+
+    busy, sentence = "Device or resource busy", f"old snapshots cannot be removed in server m2, {share}"
+    errors = {name: (each["error"], each["removal_error"]) for name, each in places_of(plain).items()}
+    assert errors == {"server m1": (None, None), "server m2": (None, busy), str(share): (None, busy)}
+    status = ssoctl("snapshot", "status", server=plain)
+    assert (status.returncode, sentence in status.stdout, busy in status.stdout) == (0, True, True)
+    assert f"old snapshots cannot be removed: {busy}" in ssoctl("status", server=plain).stdout
+    health = ssoctl("check-health", "--certificate-days", "0", server=plain)
+    assert (health.returncode, sentence in health.stdout) == (1, True)
+    assert [sentence in each for each in plain.ok("GET", "/v1/page")["concerns"]] == [True]
+    metrics = plain.ok("GET", "/metrics").decode()
+    assert f'ssod_snapshot_removal_failing{{place="{share}"}} 1.0' in metrics
+    assert 'ssod_snapshot_removal_failing{place="server m1"} 0.0' in metrics
+
+    create(master)
+    assert [each["removal_error"] for each in places_of(plain).values()] == [None] * 3
 
 
 @pytest.mark.slow

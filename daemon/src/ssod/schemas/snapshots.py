@@ -13,7 +13,9 @@ PlaceKind = Literal["server", "directory", "rclone"]
 
 
 class SnapshotPlace(ApiAnswer, frozen=True, kw_only=True):
-    """`snapshot` is the newest one that was read back there. `unsaved_seconds` is the age of the oldest change that it lacks."""
+    """`snapshot` is the newest one that was read back there. `unsaved_seconds` is the age of the oldest change that it lacks.
+    `removal_error` says why old snapshots were not removed after the last copy.
+    """
 
     name: str
     kind: PlaceKind
@@ -22,6 +24,7 @@ class SnapshotPlace(ApiAnswer, frozen=True, kw_only=True):
     unsaved_seconds: float | None = None
     overdue: bool = False
     error: str | None = None
+    removal_error: str | None = None
 
 
 class SnapshotLoss(ApiAnswer, frozen=True, kw_only=True):
@@ -81,6 +84,14 @@ class SnapshotFiles(ApiAnswer, frozen=True, kw_only=True):
     files: dict[str, int]
 
 
+class SnapshotRemoval(ApiAnswer, frozen=True, kw_only=True):
+    error: str | None
+
+
+def describe_errors(place: SnapshotPlace) -> str:
+    return "; ".join(filter(None, (place.error, place.removal_error and f"old snapshots cannot be removed: {place.removal_error}")))
+
+
 def describe_place(place: SnapshotPlace) -> str:
     """The state of a place in words, without its name."""
     saved = f"saved up to {place.taken_at}" if place.taken_at else "no snapshot yet"
@@ -88,7 +99,7 @@ def describe_place(place: SnapshotPlace) -> str:
         saved += f", a change has been unsaved for {format_age(place.unsaved_seconds)}"
     elif not place.overdue:
         saved = f"all changes are saved, in the snapshot of {place.taken_at}"
-    return saved + (f" ({place.error})" if place.error else "")
+    return saved + (f" ({errors})" if (errors := describe_errors(place)) else "")
 
 
 def describe_overdue(places: Sequence[SnapshotPlace]) -> str | None:
@@ -100,12 +111,18 @@ def describe_overdue(places: Sequence[SnapshotPlace]) -> str | None:
     return f"snapshots are overdue in {', '.join(overdue)}" if overdue else None
 
 
+def describe_failed_removals(places: Sequence[SnapshotPlace]) -> str | None:
+    names = [place.name for place in places if place.removal_error]
+    return f"old snapshots cannot be removed in {', '.join(names)}" if names else None
+
+
 def describe_loss(loss: SnapshotLoss) -> str:
     return f"{loss.sentence}; the snapshot {loss.kept} from before is kept"
 
 
 def describe_concerns(places: Sequence[SnapshotPlace], loss: SnapshotLoss | None) -> str | None:
-    return "; ".join(filter(None, (describe_loss(loss) if loss else None, describe_overdue(places)))) or None
+    concerns = (describe_loss(loss) if loss else None, describe_overdue(places), describe_failed_removals(places))
+    return "; ".join(filter(None, concerns)) or None
 
 
 def describe_places(places: Sequence[SnapshotPlace]) -> str:

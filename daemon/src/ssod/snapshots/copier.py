@@ -34,7 +34,10 @@ class Backoff:
 
 
 def describe_failure(error: SsodError) -> str:
-    text = error.detail[:MAX_ERROR_LENGTH] + (f"; {error.next_step}" if error.next_step else "")
+    return _printable(error.detail[:MAX_ERROR_LENGTH] + (f"; {error.next_step}" if error.next_step else ""))
+
+
+def _printable(text: str) -> str:
     return "".join(character if character.isprintable() else " " for character in text)
 
 
@@ -61,7 +64,6 @@ class Copier:
         self._saved: Made | None = None
         self._checked_at = self._read_at = clock.monotonic()
         self._backoff = Backoff()
-        self._retention_problem: str | None = None
 
     def note_change(self, at: int) -> None:
         if self.state.unsaved_since is None:
@@ -119,10 +121,12 @@ class Copier:
         self._saved, self._checked_at, self._read_at = snapshot, self._clock.monotonic(), self._clock.monotonic()
         busy = min(self._clock.monotonic() - started, MAX_BUSY_PER_CPU_SECOND * copied.cpu_seconds)
         unsaved_since = self._on_saved(snapshot, busy, copied.highest_counter)
-        self.state = PlaceState(self.state.name, self.state.kind, snapshot.name, snapshot.taken_at, unsaved_since)
-        if copied.retention_problem is not None and self._retention_problem is None:
-            self._warn(f"old snapshots in {self.state.name} cannot be removed: {copied.retention_problem}")
-        self._retention_problem = copied.retention_problem
+        removal_error = copied.retention_problem and _printable(copied.retention_problem[:MAX_ERROR_LENGTH])
+        if removal_error is not None and self.state.removal_error is None:
+            self._warn(f"old snapshots in {self.state.name} cannot be removed: {removal_error}")
+        self.state = PlaceState(
+            self.state.name, self.state.kind, snapshot.name, snapshot.taken_at, unsaved_since, None, removal_error
+        )
 
     async def _check(self, name: str, target: Storage | Standby) -> None:
         started = self._clock.monotonic()

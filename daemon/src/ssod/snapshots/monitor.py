@@ -96,4 +96,5 @@ class SnapshotMonitor(ServiceBase):
             unsaved_seconds=None if unsaved is None else round(unsaved, 1),
             overdue=is_overdue(unsaved, age, limit),
             error=state.error,
+            removal_error=state.removal_error,
         )

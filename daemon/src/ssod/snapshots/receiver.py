@@ -26,6 +26,8 @@ class SnapshotReceiver:
         self._thread = BlockingExecutor(1, DISK_TIMEOUT, disk_timeout_error)
         self._cleanup = ExitStack()
         self._receiving: tuple[SnapshotName, IO[bytes]] | None = None
+        # Why old snapshots were not removed after the last one had arrived. The master asks for it.
+        self.removal_error: str | None = None
         self._last_read: tuple[SnapshotName, float] | None = None
 
     async def list_files(self) -> dict[str, int]:
@@ -65,8 +67,9 @@ class SnapshotReceiver:
             raise
         self._discard()
         with self._directory.open(str(name)) as file:  # it is in its place already, so this only verifies it
-            if problem := save_copy(self._directory, file, name, sha256, self._retention).retention_problem:
-                self._warn(f"old snapshots cannot be removed: {problem}")
+            self.removal_error = save_copy(self._directory, file, name, sha256, self._retention).retention_problem
+        if self.removal_error:
+            self._warn(f"old snapshots cannot be removed: {self.removal_error}")
         self._last_read = name, time.monotonic()
         return True
 

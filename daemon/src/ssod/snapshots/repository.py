@@ -1,6 +1,6 @@
 """Stores what each place has saved, so that all servers can show it, and a new master can carry on."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Annotated, NamedTuple
 
@@ -18,6 +18,8 @@ from ssod.schemas.snapshots import PlaceKind
 
 MICROSECONDS = 1_000_000
 Microseconds = Annotated[int, msgspec.Meta(ge=0, lt=1 << 57)]  # Python can print these dates
+# The table has no column for `removal_error`, so it gets a row of its own. Older versions skip this kind. No place has such a name.
+_REMOVAL_KIND, _REMOVAL_PREFIX = "removal", "#removal "
 
 
 class PlaceState(NamedTuple):
@@ -29,6 +31,7 @@ class PlaceState(NamedTuple):
     taken_at: Microseconds | None = None
     unsaved_since: Microseconds | None = None
     error: str | None = None
+    removal_error: str | None = None
 
 
 class StoredStates(NamedTuple):
@@ -54,9 +57,10 @@ class SnapshotRepository(Repository):
             confirmed_at = connection.scalar(select(t.environment.c.confirmed_at))
             now = read_database_microseconds(connection)
         states = []
+        removal_errors = {row.name.removeprefix(_REMOVAL_PREFIX): row.error for row in rows if row.kind == _REMOVAL_KIND}
         for *columns, changed_at in rows:
             with suppress(msgspec.ValidationError):  # it is a note, or no master has written it
-                state = msgspec.convert(columns, PlaceState)
+                state = msgspec.convert([*columns, removal_errors.get(columns[0])], PlaceState)
                 # A change from the future was made before the database's clock was set back.
                 is_past = isinstance(changed_at, int) and changed_at <= now
                 states.append(state._replace(unsaved_since=earliest(state.unsaved_since, changed_at if is_past else None)))
@@ -86,4 +90,12 @@ class SnapshotRepository(Repository):
         with self._database.transaction() as connection:
             require_master_of_epoch(read_environment(connection), server, epoch)
             connection.execute(delete(t.snapshot_place).where(t.snapshot_place.c.kind != NOTE_KIND))
-            connection.execute(insert(t.snapshot_place), [state._asdict() for state in states])
+            connection.execute(insert(t.snapshot_place), [row for state in states for row in _to_rows(state)])
+
+
+def _to_rows(state: PlaceState) -> Iterator[dict[str, object]]:
+    row = state._asdict()
+    removal_error = row.pop("removal_error")
+    yield row
+    if removal_error is not None:
+        yield dict.fromkeys(row) | {"name": _REMOVAL_PREFIX + state.name, "kind": _REMOVAL_KIND, "error": removal_error}

@@ -79,6 +79,16 @@ class SnapshotRoutes(ServiceBase, RouteGroup):
     async def list_own(self, request: Request) -> schemas.SnapshotFiles:
         return schemas.SnapshotFiles(files=await (await self._receiver_for_master(request)).list_files())
 
+    @route(
+        "GET",
+        "/v1/peer/snapshots/removal",
+        "Why a standby has not removed old snapshots",
+        ENROLLED_SERVERS_ONLY,
+        problems=_PEER_PROBLEMS,
+    )
+    async def read_removal(self, request: Request) -> schemas.SnapshotRemoval:
+        return schemas.SnapshotRemoval(error=(await self._receiver_for_master(request)).removal_error)
+
     async def _receiver_for_master(self, request: Request) -> SnapshotReceiver:
         """Only the master may write here. Otherwise, any server could displace the good snapshots."""
         sender = await self._peer_auth.authenticate(request)

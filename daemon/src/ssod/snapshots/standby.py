@@ -10,7 +10,7 @@ from ssod.core.server_keys import ssod_certificate_problem
 from ssod.core.snapshots import SnapshotName
 from ssod.errors import MSGSPEC_DECODE_ERRORS, NoSuchPath, SnapshotFailed
 from ssod.schemas.base import Problem
-from ssod.schemas.snapshots import SnapshotFiles, SnapshotPartStored
+from ssod.schemas.snapshots import SnapshotFiles, SnapshotPartStored, SnapshotRemoval
 from ssod.snapshots.jobs import Standby
 from ssod.snapshots.places import describe_error
 from ssod.system.tls import create_client_tls_context, identify_tls_peer
@@ -51,6 +51,13 @@ class StandbyClient(http.client.HTTPConnection):
             stored = self._call("POST", "/v1/peer/snapshots", msgspec.json.encode(part), SnapshotPartStored)
         if not stored.verified:
             raise SnapshotFailed("it has not read its copy back")
+
+    def read_removal_error(self) -> str | None:
+        """Why it has not removed old snapshots. An older version cannot say that, and the copy is saved anyway."""
+        try:
+            return self._call("GET", "/v1/peer/snapshots/removal", None, SnapshotRemoval).error
+        except SnapshotFailed:
+            return None
 
     def list_files(self) -> list[tuple[str, int]]:
         return list(self._call("GET", "/v1/peer/snapshots", None, SnapshotFiles).files.items())

@@ -36,12 +36,14 @@ def _open_place(storage: jobs.Storage) -> Place:
 
 
 def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copied:
-    name, path, saved = parse_snapshot_name(snapshot.name), Path(snapshot.directory, snapshot.name), SavedCopy(0, None)
+    name, path = parse_snapshot_name(snapshot.name), Path(snapshot.directory, snapshot.name)
     if name is None or not path.exists() or path.stat().st_size != name.size:
         return jobs.Copied(is_gone=True)
     with path.open("rb") as source:
         if isinstance(target, jobs.Standby):
-            StandbyClient(target).send_snapshot(source, name, snapshot.sha256)
+            standby = StandbyClient(target)
+            standby.send_snapshot(source, name, snapshot.sha256)
+            saved = SavedCopy(0, standby.read_removal_error())
         else:
             saved = save_copy(_open_place(target), source, name, snapshot.sha256, target.retention)
     return jobs.Copied(sum(os.times()[:4]), saved.retention_problem, highest_counter=saved.highest_counter)

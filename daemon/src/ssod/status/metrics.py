@@ -170,12 +170,13 @@ class _SnapshotMetricsCollector(Collector):
         status = self._monitor.status
         if status is None:
             return
-        unsaved, overdue, failing, taken = families = [
+        unsaved, overdue, failing, removal_failing, taken = families = [
             GaugeMetricFamily(name, text, labels=["place"])
             for name, text in (
                 ("ssod_snapshot_unsaved_seconds", "Age of the oldest change that this place has not saved; 0 if there is none."),
                 ("ssod_snapshot_overdue", "Whether this place has waited too long for a snapshot."),
                 ("ssod_snapshot_failing", "Whether the last attempt to save a snapshot in this place has failed."),
+                ("ssod_snapshot_removal_failing", "Whether the last attempt to remove old snapshots in this place has failed."),
                 ("ssod_snapshot_timestamp_seconds", "When the newest snapshot in this place was taken; 0 if there is none."),
             )
         ]
@@ -183,6 +184,7 @@ class _SnapshotMetricsCollector(Collector):
             unsaved.add_metric([place.name], place.unsaved_seconds or 0)
             overdue.add_metric([place.name], place.overdue)
             failing.add_metric([place.name], place.error is not None)
+            removal_failing.add_metric([place.name], place.removal_error is not None)
             taken.add_metric([place.name], datetime.fromisoformat(place.taken_at).timestamp() if place.taken_at else 0)
         yield from families
         vanished = "Whether values have vanished from the SSO database without ssod, and nobody has accepted that."

@@ -183,8 +183,9 @@ function snapshots(status) {
   return (status.snapshots?.places ?? []).map((place) => {
     const saved = place.taken_at ? `saved up to ${clock(place.taken_at)}` : "no snapshot yet";
     const unsaved = place.unsaved_seconds === null ? "no change since" : `a change has been unsaved for ${age(place.unsaved_seconds * 1000)}`;
-    const sign = place.overdue || place.error ? `${SIGNS.warning} ` : "";
-    return ["snapshot", `${sign}${place.name}: ${saved}, ${unsaved}${place.error ? ` (${place.error})` : ""}`];
+    const errors = [place.error, place.removal_error && `old snapshots cannot be removed: ${place.removal_error}`].filter(Boolean).join("; ");
+    const sign = place.overdue || errors ? `${SIGNS.warning} ` : "";
+    return ["snapshot", `${sign}${place.name}: ${saved}, ${unsaved}${errors ? ` (${errors})` : ""}`];
   });
 }
 

@@ -80,6 +80,7 @@ def test_summary_of_a_new_environment(summarize: Summarize) -> None:
         ([place("s3:b", "rclone", error="full")], "Outside these hosts: s3:b (not up to date)"),
         ([place("s3:b", "rclone", snapshot=None), place("/mnt/nas", "directory")], "Outside these hosts: not known"),
         ([place("server m2", overdue=True)], "server m2: OVERDUE"),
+        ([place("s3:b", "rclone", removal_error="denied")], "s3:b: saves, but CANNOT REMOVE old snapshots (denied); the newest is from"),
         ([place("server m2", snapshot=None)], "server m2: it has no snapshot yet"),
         ([place("s3:b", "rclone")], "the credentials of the places for snapshots: ./rclone.conf IS MISSING"),
     ],

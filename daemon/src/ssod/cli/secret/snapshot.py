@@ -18,6 +18,7 @@ from ssod.schemas.snapshots import (
     SnapshotPlace,
     SnapshotReleased,
     SnapshotStatus,
+    describe_errors,
     describe_loss,
 )
 
@@ -101,7 +102,7 @@ def _rows(place: PlaceListing) -> list[tuple[str, str | None, str]]:
 
 
 def _print_places(places: list[SnapshotPlace]) -> None:
-    rows = [(place.name, place.taken_at, _unsaved_for(place), place.error or "") for place in places]
+    rows = [(place.name, place.taken_at, _unsaved_for(place), describe_errors(place)) for place in places]
     print_table(build_table(["place", "saved up to", "oldest unsaved change", "error"], rows))
 
 

@@ -19,7 +19,7 @@ from ssod.cli.server.status_tables import (
     unchecked_rights_warning,
 )
 from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
-from ssod.schemas.snapshots import describe_loss, describe_overdue
+from ssod.schemas.snapshots import describe_failed_removals, describe_loss, describe_overdue
 from ssod.schemas.status import Environment, Status, ThisServer, describe_way_back
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
@@ -82,8 +82,9 @@ def find_health_problems(status: Status, certificate_days: int, now: datetime) -
         yield HealthFinding(Health.WARNING, f"{describe_loss(status.snapshots.loss)}: see docs/runbooks/values-vanished.md")
     if status.database.collation_problem:
         yield HealthFinding(Health.WARNING, status.database.collation_problem)
-    if status.snapshots is not None and any(place.overdue for place in status.snapshots.places):
-        yield HealthFinding(Health.WARNING, f"{describe_overdue(status.snapshots.places)}: see `ssoctl snapshot status`")
+    places = status.snapshots.places if status.snapshots is not None else []
+    for concern in filter(None, (describe_overdue(places), describe_failed_removals(places))):
+        yield HealthFinding(Health.WARNING, f"{concern}: see `ssoctl snapshot status`")
     if status.server.mastership == "active":
         stale = stale_reports_warning(status, now)
         texts = [stale] if stale else _find_peer_server_problems(status, status.environment.current_key_id, now)
