@@ -12,3 +12,6 @@ bugfixes:
   - >-
     recover.yml, restore_database.yml, drill.yml - systemd no longer reads a credential from ``/var/cache``, which the SELinux policy of Enterprise
     Linux forbids. ``recover.yml --check`` starts the same unit as the real run.
+  - >-
+    playbooks - on hosts that are set up already, a distribution that is not in the table of platforms, a systemd older than 250, and a failed test
+    of the ports give a warning. Release 0.2.0 refused the run. These checks still refuse a new host.

@@ -10,7 +10,7 @@ DOCUMENTATION:
   positional: reachable, firewalls_are_open
   options:
     _input:
-      description: For each host, its C(closed_ports), whether it C(has_firewalld), and whether this run C(opens_firewalld) there.
+      description: For each host, its C(closed_ports), whether it C(is_set_up), whether it C(has_firewalld), and whether this run C(opens_firewalld) there.
       type: dict
       required: true
     reachable:
@@ -28,5 +28,5 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: The lists C(errors), for ports that the environment needs, and C(warnings), for the others.
+    description: The lists C(errors), for needed ports from or to a host that is not set up yet, and C(warnings), for the others.
     type: dict

@@ -34,6 +34,11 @@ DOCUMENTATION:
       type: list
       elements: str
       default: []
+    is_set_up:
+      description: Whether an earlier run has set up this host. Then its distribution and an old systemd only give a warning.
+      type: bool
+      default: false
+      version_added: 0.3.0
 
 EXAMPLES: |
   errors: "{{ state.host.platform | holdfast.sso.platform_errors(name=inventory_hostname, group_names=group_names) }}"

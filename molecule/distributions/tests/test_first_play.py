@@ -1,4 +1,4 @@
-"""The first play refuses distributions and closed ports for all hosts, before it changes any."""
+"""The first play refuses distributions and closed ports of new hosts, before it changes any host. For hosts that are set up, it warns."""
 
 from __future__ import annotations
 
@@ -39,13 +39,26 @@ def test_every_host_that_cannot_run_its_roles_is_named_at_once(env: Environment)
     assert run.changed == 0
 
 
+def test_hosts_that_are_set_up_keep_working_after_an_upgrade_to_another_distribution(env: Environment) -> None:
+    """The database host has no ssod. It has the packages of Enterprise Linux, so only the check runs there."""
+    check = env.state / "check-platform.json"
+    task = {"ansible.builtin.include_role": {"name": "holdfast.sso.server", "tasks_from": "platform"}}
+    check.write_text(json.dumps([{"hosts": "db1", "become": True, "gather_facts": False, "tasks": [task]}]))
+    new = "printf 'ID=fedora\\nVERSION_ID=50\\nPRETTY_NAME=Newer\\n' >/run/new && mount --bind /run/new /usr/lib/os-release"
+    for host, playbook in (("m2", "site"), ("db1", check)):
+        with changed(env, host, new, "umount /usr/lib/os-release"):
+            run = env.run_playbook(playbook)
+        assert f"[WARNING]: {host} runs Newer, on which Holdfast has not been tested" in run.text
+        assert run.changes == []
+
+
 def test_a_port_that_firewalld_closes_is_named_and_then_opened(env: Environment) -> None:
     env.ssh("m1", "firewall-cmd --permanent --remove-service=holdfast-ssod && firewall-cmd --reload && firewall-cmd --add-port=9999/tcp")
-    refusal = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=")
-    assert f"m2 cannot reach port 7443/tcp of m1 ({env.address('m1')}): a firewall rejects it" in refusal.text
-    assert "m1 runs firewalld: name the zone of the other hosts in sso_firewalld_zone" in refusal.text
-    in_wrong_zone = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=internal")
-    assert "m2 cannot reach port 7443/tcp of m1" in in_wrong_zone.text
+    warned = env.run_playbook("site", "-e", "sso_firewalld_zone=")
+    assert f"[WARNING]: m2 cannot reach port 7443/tcp of m1 ({env.address('m1')}): a firewall rejects it" in warned.text
+    assert "m1 runs firewalld: name the zone of the other hosts in sso_firewalld_zone" in warned.text
+    in_wrong_zone = env.run_playbook("site", "-e", "sso_firewalld_zone=internal")
+    assert "[WARNING]: m2 cannot reach port 7443/tcp of m1" in in_wrong_zone.text
     assert env.run_playbook("site").changes == ["holdfast.sso.server : Open the port of ssod in firewalld on m1"]
     assert "9999/tcp" in env.ssh("m1", "firewall-cmd --list-ports"), "a rule of somebody else was lost"
 
@@ -56,9 +69,9 @@ def test_a_port_is_closed_if_packets_are_dropped_or_rejected_like_those_for_a_po
 
     table = f"table inet test {{ chain input {{ type filter hook input priority -10; {rule('m1', 'drop')} {rule('m2', 'reject')} }}; }}"
     with changed(env, "db1", f"nft '{table}'", "nft delete table inet test"):
-        run = env.run_failing_playbook("site", "-e", "sso_firewalld_zone=")
+        run = env.run_playbook("site", "--check", "-e", "sso_firewalld_zone=")
     port = f"cannot reach port 5432/tcp of db1 ({env.address('db1')})"
-    assert [each for each in (HEADING, f"m1 {port}: nothing answers", f"m2 {port}: a firewall rejects it") if each not in run.text] == []
+    assert [each for each in (f"[WARNING]: m1 {port}: nothing answers", f"[WARNING]: m2 {port}: a firewall rejects it") if each not in run.text] == []
 
 
 def test_a_postgresql_whose_data_has_vanished_is_not_initialized_again(env: Environment) -> None:

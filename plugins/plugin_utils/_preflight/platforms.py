@@ -58,7 +58,7 @@ def family_variables(family: str, release: str) -> dict[str, t.Any]:
 def describe_platform(found: t.Mapping[str, t.Any], assumed: str = "") -> dict[str, t.Any]:
     """Complete what the module host_state has `found`. `assumed` is sso_distribution.
 
-    `python` becomes the Python of ssod. An unknown distribution gets Debian's variables, so that a drill can run there.
+    `python` becomes the Python of ssod. An unknown distribution gets Debian's variables, so that a drill can run there, and a host that is set up keeps working.
     """
     release = parse_os_release(found["os_release"])
     distribution = assumed or f"{release.get('ID', '')} {release.get('VERSION_ID', '')}"
@@ -81,6 +81,7 @@ class HostPlatform:
     installs_prometheus: bool = True
     lacks_rclone: bool = False
     postgresql_versions: t.Sequence[str] = ()
+    is_set_up: bool = False
 
 
 def platform_errors(host: HostPlatform) -> list[str]:
@@ -88,9 +89,9 @@ def platform_errors(host: HostPlatform) -> list[str]:
     runs = f"{host.name} runs {host.platform['name']}"
     found = find_platform(host.platform["distribution"])
     if found is None:
-        return [_unknown_platform_error(host)]
+        return [] if host.is_set_up and not host.platform["is_assumed"] else [_unknown_platform_error(host)]
     row, errors = found[0], []
-    if 0 < host.platform.get("systemd", 0) < MIN_SYSTEMD and "sso_servers" in host.group_names:
+    if _has_old_systemd(host.platform) and "sso_servers" in host.group_names and not host.is_set_up:
         errors.append(f"{runs} with systemd {host.platform['systemd']}, and ssod needs systemd {MIN_SYSTEMD}: use {_list(PLATFORMS)}")
     if not row.has_pacemaker and (groups := sorted({"sso_cluster", "sso_quorum_device"} & set(host.group_names))):
         errors.append(
@@ -112,16 +113,29 @@ def platform_errors(host: HostPlatform) -> list[str]:
     return errors
 
 
-def platform_warnings(platform: t.Mapping[str, t.Any], name: str, has_selinux_choice: bool) -> list[str]:
-    """What would only fail later on a hardened SSO server."""
+def platform_warnings(platform: t.Mapping[str, t.Any], name: str, has_selinux_choice: bool, is_server: bool = True, is_set_up: bool = False) -> list[str]:
+    """What would only fail later on a hardened SSO server, and what only a new host is refused for."""
     warnings = {
+        f"{name} has systemd {platform.get('systemd')}, and ssod needs systemd {MIN_SYSTEMD}: move this server to {_list(PLATFORMS)}": (
+            is_set_up and _has_old_systemd(platform)
+        ),
         f"SELinux on {name} denies LoadCredential= from ssod: set sso_manage_selinux to true to allow it, or to false if no unit needs it": (
             platform.get("enforces_selinux") and not has_selinux_choice
         ),
         f"{name} runs in FIPS mode. Holdfast has its own OpenSSL and algorithms that FIPS does not allow, and may fail there": platform.get("is_fips"),
         f"fapolicyd on {name} blocks ssod, unless a rule in /etc/fapolicyd/rules.d allows the directory /opt/ssod/": platform.get("fapolicyd_blocks"),
     }
-    return [text for text, applies in warnings.items() if applies]
+    found = [text for text, applies in warnings.items() if applies and is_server]
+    if is_set_up and not platform["is_assumed"] and find_platform(platform["distribution"]) is None:
+        found.append(
+            f"{name} runs {platform['name']}, on which Holdfast has not been tested, and is treated like Debian. To choose another platform, or to"
+            " end this warning, name the most similar one in sso_distribution, such as `debian 13` or `rhel 9`"
+        )
+    return found
+
+
+def _has_old_systemd(platform: t.Mapping[str, t.Any]) -> bool:
+    return bool(0 < platform.get("systemd", 0) < MIN_SYSTEMD)
 
 
 def _unknown_platform_error(host: HostPlatform) -> str:

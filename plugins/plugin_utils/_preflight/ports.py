@@ -116,11 +116,14 @@ def closed_ports(checks: t.Mapping[str, t.Mapping[str, t.Any]], reachable: t.Seq
         for closed in check.get("closed_ports", ()):
             target = checks.get(closed["target"], {})
             if closed["target"] in reachable and (firewalls_are_open or not target.get("opens_firewalld")):
-                sources.setdefault((_describe_port(closed, target.get("has_firewalld", False)), closed["is_required"]), []).append(name)
-    sentences = [(f"{', '.join(names)} cannot reach {text}", is_required) for (text, is_required), names in sources.items()]
+                # The test can be wrong, so it must not stop hosts that work together already. A target that was not asked is not a new one.
+                is_refused = closed["is_required"] and not (check.get("is_set_up") and target.get("is_set_up", True))
+                sources.setdefault((_describe_port(closed, target.get("has_firewalld", False)), is_refused), []).append(name)
+    way_out = "If this test is wrong, set sso_check_ports to false"
+    sentences = [(f"{', '.join(names)} cannot reach {text}. {way_out}", is_refused) for (text, is_refused), names in sources.items()]
     return {
-        "errors": [f"{text}. If this test is wrong, set sso_check_ports to false" for text, is_required in sentences if is_required],
-        "warnings": [text for text, is_required in sentences if not is_required],
+        "errors": [text for text, is_refused in sentences if is_refused],
+        "warnings": [text for text, is_refused in sentences if not is_refused],
     }
 
 

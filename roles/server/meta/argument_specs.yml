@@ -70,11 +70,11 @@ argument_specs:
       sso_distribution:
         description:
           - Treats the host as this distribution, such as C(rhel 9) or C(debian 13). By default, the one in C(/etc/os-release) counts.
-          - With it, you can try a newer release or a rebuild that Holdfast would refuse. Nobody has tested that.
+          - With it, you can try a newer release or a rebuild that Holdfast would refuse on a new host. Nobody has tested that.
         type: str
         default: ""
       sso_check_ports:
-        description: Whether to test the ports between the hosts, and to refuse a run if one is closed.
+        description: Whether to test the ports between the hosts. A closed port refuses a new host, and gives a warning for hosts that are set up.
         type: bool
         default: true
       sso_firewalld_zone:

@@ -20,8 +20,7 @@
     heading: refused, and nothing was changed
     reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_errors }}"
     warnings: >-
-      {{ _sso_closed_ports.warnings + _sso_hosts | map(attribute='_sso_checked.warnings') | flatten
-         + groups | holdfast.sso._new_environment_warnings(parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
+      {{ _sso_host_warnings + groups | holdfast.sso._new_environment_warnings(parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
   vars:
     _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
     _sso_others: "{{ _sso_asked_others | default([]) | selectattr('host', 'defined') }}"

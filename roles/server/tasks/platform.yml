@@ -4,7 +4,7 @@
 - name: Read the distribution of this host
   holdfast.sso.host_state:
     read:
-      listed: "{{ _sso_rclone_programs }}"
+      listed: "{{ _sso_checked_files }}"
     distribution: "{{ sso_distribution }}"
     ports: "{{ _sso_own_ports if _sso_tests_ports else omit }}"
   register: __sso_platform
@@ -20,5 +20,5 @@
   holdfast.sso.refuse:
     heading: "{{ _sso_heading | default('refused, and nothing was changed') }}"
     reasons: "{{ _sso_host_errors }}"
-    warnings: "{{ _sso_closed_ports.warnings }}"
+    warnings: "{{ _sso_host_warnings }}"
   run_once: true

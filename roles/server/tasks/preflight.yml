@@ -8,7 +8,7 @@
 - name: Check which parts of an environment this host has
   holdfast.sso.host_state:
     read:
-      listed: "{{ _sso_rclone_programs }}"
+      listed: "{{ _sso_checked_files }}"
     distribution: "{{ sso_distribution }}"
   register: __sso_state
 

@@ -105,7 +105,7 @@ _sso_state_to_read:
   root: "{{ _sso_root }}"
   hashed: "{{ _sso_all_files | map(attribute='dest') | product(['', '.next']) | map('join') + [_sso_sealing_token] }}"
   listed: >-
-    {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config, _sso_rclone_directory] + _sso_rclone_programs
+    {{ _sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_file, _sso_snapshot_key, _sso_rclone_config, _sso_rclone_directory] + _sso_checked_files
        + (_sso_directories + [_sso_backups_parent]) | map(attribute='dest') }}
   accounts: ["{{ _sso_user }}", "{{ sso_operator }}"]
   pin_file: "{{ sso_sealing_pin_file | default('', true) }}"
@@ -123,16 +123,27 @@ _sso_own_ports: >-
 _sso_tests_ports: false
 _sso_selinux_module: "{{ lookup('ansible.builtin.file', 'holdfast.cil') }}"
 
+# A host with one of these files is set up: as a server, for the database, for monitoring, or as a quorum device.
+_sso_signs_of_set_up:
+  - "{{ _sso_config }}"
+  - /etc/postgresql/tls/ca.pem
+  - "{{ sso_monitoring_directory | default('/etc/prometheus/holdfast') }}/rules.yml"
+  - "/etc/corosync/qnetd/nssdb/cluster-{{ sso_cluster_name | default(sso_environment) }}.crt"
+_sso_checked_files: "{{ _sso_rclone_programs + _sso_signs_of_set_up }}"
+_sso_is_set_up: "{{ _sso_signs_of_set_up | intersect(_sso_found_host.files | default({})) | length > 0 }}"
+
 # What each host records in _sso_checked about _sso_found_host, and what follows from the records of all hosts.
 _sso_host_check:
   errors: >-
     {{ _sso_found_host.platform | holdfast.sso.platform_errors(
          name=inventory_hostname, group_names=group_names, installs_prometheus=sso_monitoring_install | default(true) | bool,
-         lacks_rclone=_sso_needs_rclone and not _sso_rclone_programs | intersect(_sso_found_host.files | default({})),
+         is_set_up=_sso_is_set_up, lacks_rclone=_sso_needs_rclone and not _sso_rclone_programs | intersect(_sso_found_host.files | default({})),
          postgresql_versions=_sso_found_host.postgresql | default([]) | map(attribute='version')
                              if 'sso_database' in group_names and sso_database_engine == 'postgresql' else []) }}
   warnings: >-
-    {{ _sso_found_host.platform | holdfast.sso.platform_warnings(inventory_hostname, sso_manage_selinux is defined) if 'sso_servers' in group_names else [] }}
+    {{ _sso_found_host.platform | holdfast.sso.platform_warnings(
+         inventory_hostname, sso_manage_selinux is defined, is_server='sso_servers' in group_names, is_set_up=_sso_is_set_up) }}
+  is_set_up: "{{ _sso_is_set_up }}"
   closed_ports: "{{ _sso_found_host.closed_ports | default([]) }}"
   has_firewalld: "{{ _sso_found_host.platform.has_firewalld | default(false) }}"
   opens_firewalld: "{{ _sso_found_host.platform.has_firewalld | default(false) and sso_firewalld_zone != '' }}"
@@ -144,6 +155,7 @@ _sso_needed_hosts: "{{ _sso_running_servers + (groups['sso_database'] | default(
 _sso_firewalls_are_open: false
 _sso_closed_ports: "{{ _sso_checks_by_host | holdfast.sso.closed_ports(_sso_reachable_hosts, _sso_firewalls_are_open) }}"
 _sso_host_errors: "{{ _sso_checks_by_host.values() | map(attribute='errors', default=[]) | flatten + _sso_closed_ports.errors }}"
+_sso_host_warnings: "{{ _sso_closed_ports.warnings + _sso_checks_by_host.values() | map(attribute='warnings', default=[]) | flatten }}"
 
 # Servers that need a restart, in this order. Check mode writes nothing, so it also counts the files that it would write.
 _sso_outdated: "{{ ansible_play_batch | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"

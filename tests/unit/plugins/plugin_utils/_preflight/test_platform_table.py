@@ -45,6 +45,22 @@ def test_every_other_distribution_is_refused_by_name(distribution: str) -> None:
     assert errors(describe(distribution), ["sso_servers"]).startswith(f"h1 runs {distribution}: use Debian 12 or 13; Ubuntu 24.04; RHEL 9 or 10")
 
 
+@pytest.mark.parametrize("group", ["sso_servers", "sso_database", "sso_monitoring", "sso_quorum_device"])
+def test_on_a_host_that_is_set_up_another_distribution_is_a_warning(group: str) -> None:
+    assert errors(describe("debian 14"), [group], is_set_up=True) == ""
+    (warning,) = platforms.platform_warnings(describe("debian 14"), "h1", False, is_server=group == "sso_servers", is_set_up=True)
+    assert warning.startswith("h1 runs debian 14, on which Holdfast has not been tested")
+    assert platforms.platform_warnings(describe("debian 14", "debian 13"), "h1", False, is_set_up=True) == []
+    assert errors(describe("debian 14", "debain 13"), [group], is_set_up=True).startswith("sso_distribution is debain 13")
+
+
+def test_on_a_server_that_is_set_up_an_old_systemd_is_a_warning() -> None:
+    platform = describe("ubuntu 22.04", "ubuntu 24.04", systemd=249)
+    assert errors(platform, ["sso_servers"], is_set_up=True) == ""
+    assert ["has systemd 249" in each for each in platforms.platform_warnings(platform, "h1", False, is_set_up=True)] == [True]
+    assert platforms.platform_warnings(platform, "h1", False, is_server=False, is_set_up=True) == []
+
+
 def test_only_a_server_needs_rclone() -> None:
     assert errors(describe("rhel 9"), ["sso_database"], lacks_rclone=True) == ""
 

@@ -54,6 +54,15 @@ def test_one_sentence_names_all_hosts_that_miss_a_port() -> None:
     ]
 
 
+def test_a_closed_port_is_refused_only_if_one_of_the_two_hosts_is_new() -> None:
+    def kinds(is_set_up: bool, **targets: dict[str, bool]) -> list[str]:
+        found = ports.closed_ports({"s1": {"closed_ports": [CLOSED], "is_set_up": is_set_up}, **targets}, ["m1"])
+        return [kind for kind, sentences in found.items() if sentences]
+
+    assert kinds(True, m1={"is_set_up": True}) == kinds(True) == ["warnings"]
+    assert kinds(True, m1={"is_set_up": False}) == kinds(False, m1={"is_set_up": True}) == kinds(False) == ["errors"]
+
+
 def test_a_host_that_is_down_has_no_closed_port() -> None:
     assert ports.closed_ports({"s1": {"closed_ports": [CLOSED]}}, ["s1"]) == {"errors": [], "warnings": []}
 
