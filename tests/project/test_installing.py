@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -11,6 +12,7 @@ import tarfile
 from pathlib import Path
 
 import pytest
+import yaml
 
 PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
@@ -68,6 +70,22 @@ def test_no_page_or_script_installs_or_builds_from_a_working_tree() -> None:
     pattern = r"ansible-galaxy collection (install|build) "
     lines = subprocess.check_output(["git", "grep", "-E", pattern, "*.md", "scripts", ".github"], cwd=PROJECT, text=True).splitlines()
     assert [line for line in lines if not re.search(r'install .*"git\+file://|git clone \. (\S+) && ansible-galaxy collection build \1', line)] == []
+
+
+def test_pages_name_every_collection_that_is_needed() -> None:
+    readme, requirements = ((PROJECT / page).read_text() for page in ("README.md", "docs/operations/requirements.md"))
+    needed = yaml.safe_load((PROJECT / "galaxy.yml").read_text())["dependencies"]
+    assert [name for name, version in needed.items() if f"`{name}`" not in readme or f"`{name}` {version.removeprefix('>=')}" not in requirements] == []
+
+
+@pytest.mark.slow
+def test_package_ansible_has_every_module_that_the_roles_would_get_from_galaxy(clone: Path, tmp_path: Path) -> None:
+    """The Python of the tests has this package, so the page's first two commands are left out."""
+    (command,) = re.findall(r"^ansible-galaxy .*--offline.*", (clone / "docs/operations/control-node.md").read_text(), re.MULTILINE)
+    run(clone, tmp_path, "sh", "-ec", command)
+    assert installed_files(tmp_path) == expected_files(clone)
+    used = set(run(clone, tmp_path, "git", "grep", "-ohE", r"community\.\w+\.\w+", "roles", "playbooks", "plugins").split())
+    assert set(json.loads(run(tmp_path, tmp_path, "ansible-doc", "--json", *used))) == used
 
 
 @pytest.mark.slow
