@@ -58,7 +58,7 @@ def family_variables(family: str, release: str) -> dict[str, t.Any]:
 def describe_platform(found: t.Mapping[str, t.Any], assumed: str = "") -> dict[str, t.Any]:
     """Complete what the module host_state has `found`. `assumed` is sso_distribution.
 
-    `python` becomes the Python of ssod. An unknown distribution gets Debian's variables, so that a drill can run there, and a host that is set up keeps working.
+    `python` becomes the Python of ssod. An unknown distribution gets Debian's variables, for a drill, or if its host is set up already.
     """
     release = parse_os_release(found["os_release"])
     distribution = assumed or f"{release.get('ID', '')} {release.get('VERSION_ID', '')}"
