@@ -19,14 +19,14 @@ from support.scenario import Scenario
 from support.snapshots import Storage
 from support.waiting import wait_for
 
-HOST, PORT = "storage", 8333
+HOST, PORT, TLS_PORT = "storage", 8333, 8443
 # The build of conda-forge for x86_64, and the SHA-256 of its program, so that every machine tests with the same server.
 PACKAGE = "seaweedfs=4.18=hfc2019e_0"
 SHA256 = "a2493e2560472d9ff5db5b1f46f6ce1ebbd3ac6fd9341a4e541b5da903ca4817"
 UNIT = """[Service]
 ExecStart=/usr/local/bin/weed server -dir=/var/lib/weed -ip=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=32 \\
   -s3 -s3.ip.bind={address} -s3.port={port} -s3.port.iceberg=0 -s3.config=/etc/weed-s3.json \\
-  -s3.cert.file=/etc/weed.pem -s3.key.file=/etc/weed.key
+  -s3.port.https={tls_port} -s3.cert.file=/etc/weed.pem -s3.key.file=/etc/weed.key
 StateDirectory=weed
 """
 NO_DELETING = {
@@ -62,7 +62,9 @@ def make_certificate(env: Environment, files: Path) -> None:
 
 
 def start_s3(env: Environment, files: Path) -> dict[str, dict[str, str]]:
-    """Returns two remotes. `s3` may do everything in its bucket, and `append` cannot delete in its own."""
+    """Returns two remotes. `s3` may do everything in its bucket, and `append` cannot delete in its own. Only `append` uses TLS, because a
+    test needs a copy that hangs, and rclone soon gives up on a handshake.
+    """
     keys = {user: secrets.token_hex(20) for user in ("admin", "s3", "append")}
     rights = {"admin": ["Admin"]} | {
         user: [f"{right}:{bucket}" for right in ("Read", "Write", "List")] for user, bucket in (("s3", "snapshots"), ("append", "archive"))
@@ -70,23 +72,23 @@ def start_s3(env: Environment, files: Path) -> dict[str, dict[str, str]]:
     users = [{"name": user, "credentials": [{"accessKey": user, "secretKey": keys[user]}], "actions": rights[user]} for user in keys]
     env.ssh(HOST, "umask 077 && cat >/etc/weed-s3.json", stdin=json.dumps({"identities": users}).encode())
     env.ssh(HOST, "cat >/usr/local/bin/weed && chmod 0755 /usr/local/bin/weed", stdin=fetch_seaweedfs())
-    env.ssh(HOST, "cat >/etc/systemd/system/weed.service", stdin=UNIT.format(address=env.address(HOST), port=PORT).encode())
+    env.ssh(HOST, "cat >/etc/systemd/system/weed.service", stdin=UNIT.format(address=env.address(HOST), port=PORT, tls_port=TLS_PORT).encode())
     make_certificate(env, files)
     # Without this route, the host reaches only the other test hosts.
     env.ssh(HOST, "ip route del default && systemctl start weed")
-    endpoint = f"https://{env.address(HOST)}:{PORT}"
+    endpoint = f"http://{env.address(HOST)}:{PORT}"
 
     def put(path: str, body: str = "") -> bool:
         curl = ["curl", "--silent", "--fail", "--noproxy", "*", "--config", "-", "--aws-sigv4", "aws:amz:us-east-1:s3", "-X", "PUT", "--data", body]
         curl += ["--header", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}"]  # older versions of curl do not add it
-        curl += ["--cacert", str(files / "ca.pem")]
         return subprocess.run([*curl, f"{endpoint}/{path}"], input=f"user = admin:{keys['admin']}".encode(), check=False).returncode == 0
 
     wait_for(lambda: put("snapshots"), "the S3 server makes a bucket")
     if not (put("archive") and put("archive?policy=", json.dumps(NO_DELETING))):
         sys.exit("the S3 server refused the bucket `archive` or its policy")
-    remote = {"type": "s3", "provider": "SeaweedFS", "endpoint": endpoint, "no_check_bucket": "true"}
-    return {user: remote | {"access_key_id": user, "secret_access_key": keys[user]} for user in ("s3", "append")}
+    remote = {"type": "s3", "provider": "SeaweedFS", "no_check_bucket": "true"}
+    endpoints = {"s3": endpoint, "append": f"https://{env.address(HOST)}:{TLS_PORT}"}
+    return {user: remote | {"endpoint": url, "access_key_id": user, "secret_access_key": keys[user]} for user, url in endpoints.items()}
 
 
 def start_sftp(env: Environment, files: Path) -> dict[str, dict[str, str]]:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 import pytest
 from support.environment import Environment
 from support.report import Report
-from support.snapshots import BUCKET, SFTP, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
+from support.snapshots import ARCHIVE, BUCKET, SFTP, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
 from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
@@ -133,10 +133,10 @@ def test_check_mode_meets_a_rule_of_the_database_host_that_blocks_the_credential
     assert traces(env) == []
 
 
-def test_check_mode_opens_the_snapshot_and_changes_nothing(env: Environment, disaster: Disaster) -> None:
-    """This place needs a key and known hosts. The bucket of the other tests needs a CA."""
-    run = env.run_playbook("recover", *disaster.options(SFTP), "--check")
-    assert f"recovering from {SFTP}/{disaster.snapshot.rsplit('-', 2)[0]}" in run.text
+@pytest.mark.parametrize("place", [SFTP, ARCHIVE], ids=["key and known hosts", "private CA"])
+def test_check_mode_opens_the_snapshot_and_changes_nothing(place: str, env: Environment, disaster: Disaster) -> None:
+    run = env.run_playbook("recover", *disaster.options(f"{place}/{disaster.snapshot}"), "--check")
+    assert f"recovering from {place}/{disaster.snapshot}" in run.text
     assert run.changed > 0
     assert traces(env) == []
 
