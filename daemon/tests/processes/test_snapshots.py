@@ -299,8 +299,10 @@ def test_only_the_master_may_give_a_standby_a_snapshot(fleet: FleetFactory) -> N
         part = {"name": name, "sha256": "0" * 64, "offset": 0, "content": "AAAA"} | changed
         return str(servers["m2"].call("POST", "/v1/peer/snapshots", part, files=servers[sender].files)[1]["detail"])
 
-    assert "only from its master" in send("s1")
-    assert "not the name of a snapshot" in send("m1", name=f"../{name}")
+    for sender in ("s1", "m2"):
+        assert "only from its master" in send(sender)
+    for wrong in (f"../{name}", "test-ffffffff-20200101T000000Z-3.snapshot"):
+        assert "not the name of a snapshot" in send("m1", name=wrong)
     assert "has missed a part" in send("m1", offset=3)
     forged = f"{name.rpartition('-')[0]}-3.snapshot"
     assert "the copy was read back, and it is not a snapshot" in send("m1", name=forged)
