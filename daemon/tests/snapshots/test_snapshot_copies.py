@@ -195,7 +195,7 @@ def test_server_makes_room_only_with_its_own_old_snapshots(
 ) -> None:
     """`free` is how many more snapshots fit beside the reserve. The `others` do not count as the newest one."""
     loss = None if kept is None else Loss("gone", str(snapshot_of_day(kept).name))
-    others = [snapshot_of_day(0, "test-ffffffff"), snapshot_of_day(5)._replace(content=b"")]
+    others = [snapshot_of_day(0, "test-ffffffff"), snapshot_of_day(5)._replace(content=b""), snapshot_of_day(99_999, counter=0)]
     for each in (snapshot_of_day(2), snapshot_of_day(3), snapshot_of_day(4, loss=loss), *others):
         each.write_to(place)
     disk.total, disk.used_by_others = 100 * SIZE, (90 - 6 - free) * SIZE

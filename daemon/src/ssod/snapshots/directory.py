@@ -117,7 +117,7 @@ class OwnDirectory(Directory):
         order = {name: order[name] for name in order if (name in abouts and abouts[name].counter) or not is_in_future(name, now)}
         if not order:
             return
-        newest = next(reversed(abouts.values()), None)
+        newest = next((abouts[name] for name in reversed(order) if name in abouts), None)
         removable = select_for_room(
             order, newest.kept_snapshot if newest else None, is_expiry_paused=newest is not None and newest.expiry_paused
         )
