@@ -37,3 +37,9 @@ def test_scan_shows_only_the_applications_of_the_caller(m1: Server, issued: Call
     assert scan(m1) == PATHS
     assert scan(m1, files=issued("job")) == ["app/in"]
     assert scan(m1, files=issued("stranger")) == []
+
+
+def test_list_begins_after_the_given_name_and_an_empty_one_is_absent(m1: Server) -> None:
+    assert m1.ok("GET", "/v1/secret/metadata/App?list=true&after=x")["data"]["keys"] == ["y"]
+    queries = ("App?list=true&after=y", "App/x?list=true", "App/x?scan=true", "App?list=true&scan=true", "App?list=maybe")
+    assert [m1.exchange("GET", f"/v1/secret/metadata/{query}")[0].status for query in queries] == [404, 404, 404, 400, 400]

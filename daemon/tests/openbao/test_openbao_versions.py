@@ -49,3 +49,54 @@ def test_client_can_send_back_the_metadata_that_it_has_read(m1: Server) -> None:
     metadata = m1.ok("GET", "/v1/secret/metadata/app/settings")["data"]
     assert metadata["versions"]["1"]["created_time"] == written["created_time"]
     assert m1.call("POST", "/v1/secret/metadata/app/settings", metadata)[0] == 204
+
+
+def states_of(server: Server, name: str) -> list[str]:
+    """The oldest version first."""
+    versions = server.ok("GET", f"/v1/secret/metadata/app/{name}")["data"]["versions"].values()
+    return ["destroyed" if each["destroyed"] else "deleted" if each["deletion_time"] else "kept" for each in versions]
+
+
+def test_only_the_named_versions_change_and_a_deleted_or_destroyed_one_has_no_values(m1: Server) -> None:
+    path = write_versions(m1, "states", "1", "2", "3")
+    for verb, numbers, states in (
+        ("delete", [1], ["deleted", "kept", "kept"]),
+        ("delete", [3], ["deleted", "kept", "deleted"]),
+        ("undelete", [1], ["kept", "kept", "deleted"]),
+        ("destroy", [2, 9], ["kept", "destroyed", "deleted"]),
+        ("undelete", [2, 3], ["kept", "destroyed", "kept"]),
+        ("destroy", [3], ["kept", "destroyed", "destroyed"]),
+        ("undelete", [3], ["kept", "destroyed", "destroyed"]),
+    ):
+        assert m1.call("POST", f"/v1/secret/{verb}/app/states", {"versions": numbers})[0] == 204
+        assert states_of(m1, "states") == states
+        for number, state in [*enumerate(states, 1), (0, states[-1])]:
+            status, answer = m1.call("GET", f"{path}?version={number}")
+            assert (status, answer["data"]["data"]) == ((200, {"host": str(number or 3)}) if state == "kept" else (404, None))
+    assert m1.call("DELETE", "/v1/secret/metadata/app/states")[0] == 204
+    assert [m1.call("GET", each)[0] for each in (f"{path}?version=1", "/v1/secret/metadata/app/states")] == [404, 404]
+
+
+def test_deleted_secret_is_not_patched_and_its_version_still_counts(m1: Server) -> None:
+    path = write_versions(m1, "gone", "h")
+    assert m1.call("DELETE", path)[0] == 204
+    for method, cas, status in (("PATCH", 1, 404), ("PATCH", 2, 400), ("POST", 0, 400), ("POST", 1, 200)):
+        assert m1.call(method, path, {"data": {"host": "new"}, "options": {"cas": cas}})[0] == status, (method, cas)
+
+
+def test_versions_beyond_the_limit_are_not_listed(m1: Server) -> None:
+    write_versions(m1, "many", *"0123456789a")
+    metadata = m1.ok("GET", "/v1/secret/metadata/app/many")["data"]
+    assert (metadata["oldest_version"], list(metadata["versions"])) == (2, [str(number) for number in range(2, 12)])
+    assert m1.call("GET", "/v1/secret/data/app/many?version=1")[0] == 404
+
+
+def test_no_version_of_a_disabled_application_is_read(m1: Server) -> None:
+    application = {"enabled": True, "fields": [{"name": "host"}], "users": ["certificate:job"]}
+    m1.ok("PUT", "/v1/applications/off", application)
+    for host in ("old", "new"):
+        m1.ok("POST", "/v1/secret/data/off/in", {"data": {"host": host}})
+        m1.ok("GET", "/v1/secret/data/off/in")  # now the answer is in the cache
+    m1.ok("PUT", "/v1/applications/off", application | {"enabled": False})
+    for number in range(4):
+        assert m1.refused("GET", f"/v1/secret/data/off/in?version={number}")["type"] == "application-disabled"
