@@ -1,0 +1,59 @@
+"""What a server still enforces when it lacks the database or the keyring."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+from rights_fixtures import ANN, fill, put_application
+from simulation import ADMIN, World
+from simulation_fixtures import Run
+from timeline import Timeline
+
+from ssod.applications.plan import ApplicationSpec
+from ssod.errors import NoKeyring, SsoDisabled
+from ssod.history.repository import Entry
+from ssod.mappings.service import MappingSpec
+
+
+def test_each_kind_of_withdrawn_right_is_dropped_from_memory(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        await fill(m1)
+        await put_application(m1, "third", "user:ann")
+        authorizer = m1.authorizer
+        authorizer.drop_withdrawn(["application/store/enabled", "application/erp", "application/third/users/user:bob"])
+        authorizer.drop_withdrawn(["application/unknown"])
+        assert [name for name in ("store", "erp", "third") if authorizer.cached_application(name)] == ["third"]
+        authorizer.require_sso_enabled()
+        authorizer.drop_withdrawn(["environment/1"])
+        with pytest.raises(SsoDisabled):
+            authorizer.require_sso_enabled()
+
+    run(scenario)
+
+
+def test_server_without_a_keyring_removes_no_value_that_the_history_could_not_keep(run: Run) -> None:
+    """It does not check rights, so nothing else stops it."""
+
+    async def scenario(world: World) -> None:
+        world.checks_rights = False
+        timeline = Timeline(world)
+        m1, _ = await timeline.begin("m1", "s1")
+        await fill(m1)
+        world.network.disconnected.add("m1")
+        s1 = await timeline.start("s1")
+        without_fields = ApplicationSpec("store", "", "", (), (ANN.caller.name,), (), True, None, {})
+        for request in (
+            partial(s1.config_writer.delete, ADMIN, "store", "in"),
+            partial(s1.mappings.delete, ADMIN, "erp", "user:ann"),
+            partial(s1.mappings.put, ADMIN, "erp", MappingSpec("user:ann", "another account"), None),
+            partial(s1.applications.put, ADMIN, without_fields, None, accept_loss=True),
+            partial(s1.applications.delete, ADMIN, "store", with_data=True),
+            partial(s1.history.rollback, ADMIN, Entry("store", "config", "in"), 1, None),
+            partial(s1.application_rollback.run_page, ADMIN, "store", None, None),
+        ):
+            with pytest.raises(NoKeyring):
+                await request(dry_run=False)
+
+    run(scenario)
