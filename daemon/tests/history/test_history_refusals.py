@@ -298,3 +298,44 @@ def test_rollback_keeps_higher_limits_and_audits_the_grants_that_it_brings_back(
         assert {"change application", "change unit credential"} <= {action for _, action, _, _ in m1.audit.lines}
 
     on_servers(scenario)
+
+
+def test_reads_comparisons_and_new_versions_are_audited(on_servers: OnServers) -> None:
+    """A comparison shows whether a guessed value is right, so it is audited in a dry run too."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        await write_passwords(m1, "in", "old", "new")
+        m1.audit.lines.clear()
+        await m1.history.history(OWNER, config("in"))
+        await m1.history.destroy(OWNER, config("in"), [1], dry_run=True)
+        await m1.history.rollback(OWNER, config("in"), 1, None, dry_run=False)
+        assert [line[1:3] for line in m1.audit.lines] == [
+            ("read history", "store/in"),
+            ("compare old versions", "store/in"),
+            ("compare old versions", "store/in"),
+            ("roll back configuration", "store/in"),
+            ("new version", "store/in version 3: password"),
+        ]
+
+    on_servers(scenario)
+
+
+def test_entries_with_the_same_name_in_two_applications_stay_apart(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await write_passwords(m1, "gone", "of the first team")
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        for application in ("store", "other"):
+            await define(m1, application)
+        for password in ("old", "new"):
+            for application, name in (("store", "in"), ("store", "deleted"), ("other", "deleted"), ("other", "gone")):
+                values = {"password": f"{password} of {application}"}
+                await m1.config_writer.put(OWNER, application, name, values, WriteOptions(), dry_run=False)
+        time = now()
+        await m1.config_writer.delete(OWNER, "store", "deleted", dry_run=False)
+        assert await m1.history.deleted_config_names(OWNER, "store") == ["deleted"]
+        assert [each.action for each in await m1.history.changes(OWNER, "store", time, 2**62, 100)] == ["delete"]
+        assert await states(m1, config("deleted")._replace(application="other")) == {2: "current", 1: "kept"}
+        await m1.history.rollback(OWNER, config("deleted"), 1, None, dry_run=False)
+        assert await read(m1, "deleted") == (3, {"password": "old of store"})
+
+    on_servers(scenario)

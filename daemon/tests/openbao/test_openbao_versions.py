@@ -100,3 +100,10 @@ def test_no_version_of_a_disabled_application_is_read(m1: Server) -> None:
     m1.ok("PUT", "/v1/applications/off", application | {"enabled": False})
     for number in range(4):
         assert m1.refused("GET", f"/v1/secret/data/off/in?version={number}")["type"] == "application-disabled"
+
+
+def test_patch_removes_only_the_fields_that_are_null(m1: Server) -> None:
+    m1.ok("PUT", "/v1/applications/three", {"enabled": True, "fields": [{"name": name} for name in "abc"], "users": ["user:ann"]})
+    m1.ok("POST", path := "/v1/secret/data/three/in", {"data": {"a": "1", "b": "1", "c": "1"}})
+    m1.ok("PATCH", path, {"data": {"a": "2", "b": None}})
+    assert m1.ok("GET", path)["data"]["data"] == {"a": "2", "c": "1"}

@@ -1,0 +1,91 @@
+"""A masked value is given only on request, by an enabled application, and with its own audit line."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+from history_fixtures import OWNER, USER, define, write
+from simulation import ADMIN, Host, World
+from simulation_fixtures import Run
+from timeline import Timeline
+
+from ssod.applications.config_repository import WriteOptions
+from ssod.applications.configs import DecryptedConfig
+from ssod.core.history import UNKNOWN_AUTHOR
+from ssod.errors import ApplicationDisabled, ConfigNotFound, RowNotTrusted, SsoDisabled
+
+VALUES = {"host": "h", "password": "p"}
+
+
+def encode(config: DecryptedConfig) -> bytes:
+    return msgspec.json.encode(config.properties)
+
+
+async def read(host: Host, way: str, *, reveal: bool) -> object:
+    if way == "values":
+        return (await host.configs.get(USER, "store", "in", reveal=reveal)).properties
+    if way == "answer":
+        response = await host.configs.get_response(USER, "store", "in", (), encode, reveal=reveal)
+    else:
+        response = host.configs.cached_response(USER, "store", "in", (), reveal=reveal)
+    assert response is not None and response.body is not None
+    return msgspec.json.decode(response.body)
+
+
+async def server_with_values(world: World) -> Host:
+    (m1,) = await world.servers("m1")
+    await define(m1, "store")
+    await write(m1, "in", VALUES)
+    return m1
+
+
+def test_each_way_to_read_masks_audits_and_refuses_alike(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, ways = await server_with_values(world), ("values", "answer", "cached answer")
+        m1.feed.mark_connected()
+        m1.audit.lines.clear()
+        for way in ways:
+            assert [await read(m1, way, reveal=reveal) for reveal in (True, False)] == [VALUES, {"host": "h"}]
+        assert [action for _, action, _, _ in m1.audit.lines] == ["reveal configuration", "read configuration"] * len(ways)
+        await define(m1, "store", enabled=False)
+        for way in ways:
+            assert await read(m1, way, reveal=False) == {"host": "h"}
+            with pytest.raises(ApplicationDisabled):
+                await read(m1, way, reveal=True)
+        await m1.sso.set_enabled(ADMIN, enabled=False)
+        for way in ways:
+            with pytest.raises(SsoDisabled):
+                await read(m1, way, reveal=False)
+
+    run(scenario)
+
+
+def test_cached_value_is_masked_as_soon_as_its_field_is_removed(run: Run) -> None:
+    """The simulation sends no notifications, so the cache still has the value."""
+
+    async def scenario(world: World) -> None:
+        m1 = await server_with_values(world)
+        m1.feed.mark_connected()
+        await read(m1, "answer", reveal=False)
+        await define(m1, "store", fields=())
+        assert m1.configs.cached_response(USER, "store", "in", (), reveal=False) is None
+        assert await read(m1, "answer", reveal=False) == {}
+
+    run(scenario)
+
+
+def test_merge_checks_the_stored_row_again_in_its_transaction(run: Run) -> None:
+    """Otherwise, it would sign values that somebody has put there since its first read."""
+
+    async def scenario(world: World) -> None:
+        m1 = await server_with_values(world)
+        record, key_id = m1.config_repository.get_config("store", "in"), m1.node.keyring_for_decryption().current.id
+        merge, options = record._replace(envelopes={}), WriteOptions(merge=True, must_exist=True)
+        Timeline(world).sql("UPDATE config SET signature = NULL")
+        with pytest.raises(RowNotTrusted):
+            m1.config_repository.put_config(merge, key_id, options, UNKNOWN_AUTHOR)
+        await m1.config_writer.delete(OWNER, "store", "in", dry_run=False)
+        with pytest.raises(ConfigNotFound):
+            m1.config_repository.put_config(merge, key_id, options, UNKNOWN_AUTHOR)
+
+    run(scenario)
