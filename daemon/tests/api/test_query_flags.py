@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+import pytest
 from servers import OWN_GROUP, Server
 
 STORE, PEOPLE = "/v1/applications/store", "/v1/applications/people"
@@ -54,3 +55,8 @@ def test_dry_run_changes_nothing(m1: Server) -> None:
     ):
         m1.ok(method, f"{path}?dry_run=true", body)
         assert state() == before, (method, path)
+
+
+@pytest.mark.parametrize("query", ["dryrun=true", "dry_run=false&dry_run=true"])
+def test_mistyped_or_repeated_flag_is_refused(m1: Server, query: str) -> None:
+    assert m1.refused("DELETE", f"/v1/applications/app/config/in?{query}")["type"] == "malformed-request"

@@ -23,6 +23,8 @@ from pki import Authority
 from servers import Fleet, Server
 from waiting import LIMIT
 
+from ssod.core.limits import MAX_ENCRYPTION_CONTEXT_LENGTH
+
 PROPERTIES = {"host": "h", "password": "s3cret"}
 SECRET_PATH = "/v1/secret/data/sftp/in"
 CLIENT_HEADER = {"X-Vault-Request": "true"}
@@ -430,3 +432,12 @@ def test_request_of_a_disconnected_client_is_not_executed(server_and_port: tuple
         following.sendall(b"GET /v1/secret/data/sftp/in HTTP/1.1\r\nHost: localhost\r\nX-Vault-Request: true\r\n\r\n")
         assert following.recv(4096).startswith(b"HTTP/1.1 200 ")
     assert not [line for line in audit_entries(server) if line[1:3] == ("delete configuration", "sftp/in")]
+
+
+def test_name_of_a_key_is_limited_and_decryption_ignores_no_option(m1: Server) -> None:
+    key, body = "k" * MAX_ENCRYPTION_CONTEXT_LENGTH, {"plaintext": "AAAA"}
+    sealed = {"ciphertext": m1.ok("POST", f"/v1/transit/app/encrypt/{key}", body)["data"]["ciphertext"]}
+    assert m1.refused("POST", f"/v1/transit/app/encrypt/{key}k", body)["type"] == "invalid-value"
+    assert m1.ok("POST", f"/v1/transit/app/decrypt/{key}", sealed)["data"]["plaintext"] == "AAAA"
+    refusal = m1.refused("POST", f"/v1/transit/app/decrypt/{key}", sealed | {"associated_data": "AAAA"})
+    assert "associated_data" in refusal["detail"]

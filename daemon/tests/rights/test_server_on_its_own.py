@@ -1,4 +1,4 @@
-"""What a server still enforces when it lacks the database or the keyring."""
+"""What a server still enforces when it lacks the database or the keyring, or hears of another environment."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from simulation_fixtures import Run
 from timeline import Timeline
 
 from ssod.applications.plan import ApplicationSpec
+from ssod.core.ha.ledger import Ledger
 from ssod.errors import NoKeyring, SsoDisabled
 from ssod.history.repository import Entry
 from ssod.mappings.service import MappingSpec
@@ -55,5 +56,14 @@ def test_server_without_a_keyring_removes_no_value_that_the_history_could_not_ke
         ):
             with pytest.raises(NoKeyring):
                 await request(dry_run=False)
+
+    run(scenario)
+
+
+def test_ledger_of_another_environment_changes_nothing(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        before = m1.node.ledger
+        assert (m1.ha.ledger_store.merge(Ledger("another", epoch=99)), m1.node.ledger) == (False, before)
 
     run(scenario)
