@@ -21,6 +21,8 @@ from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.errors import AuditUnavailable
 from ssod.system.audit_barrier import AuditBatch, track_audit_batch
+from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.socket_store import SocketStore
 from ssod.unit_credentials.socket import OVERSIZED_REFUSAL_PAYLOAD, UnitCredentialSocket
 from ssod.unit_credentials.unit_peer import identify_unit_peer
 
@@ -68,16 +70,17 @@ async def ask(audit: FakeAudit, audit_error: AuditUnavailable | None = None) -> 
         asyncio.get_running_loop().call_soon(batch.finish, audit_error)
         return f"{credential} of {unit} for {call.caller.name}".encode()
 
-    server = UnitCredentialSocket(load, "t", DenialLog(audit, FakeClock()), lambda *_, **__: None)
+    server = UnitCredentialSocket(SocketStore(SystemdNotifier()), load, "t", DenialLog(audit, FakeClock()), lambda *_, **__: None)
     with tempfile.TemporaryDirectory() as directory, socket.socket(socket.AF_UNIX) as connection:  # the path must be short
-        server.start(path := f"{directory}/socket")
+        server.listen(path := f"{directory}/socket")
+        server.serve()
         assert os.stat(path).st_mode & 0o777 == 0o600
         connection.bind(f"\0{os.urandom(8).hex()}/unit/job.service/password")
         connection.connect(path)
         reader, writer = await asyncio.open_unix_connection(sock=connection)
         answer = await asyncio.wait_for(reader.read(), LIMIT)
         writer.close()
-        await server.stop()
+        await server.stop(LIMIT)
     return answer
 
 
