@@ -6,12 +6,23 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 from simulation import ADMIN, START_TIME, Host, World
+from timeline import Timeline
 
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.db.changes import Change
 from ssod.db.records import Application
-from ssod.errors import AuditUnavailable, DatabaseUnavailable, Forbidden, MappingNotFound, MasterLost, NotBackedUp, TicketRejected
+from ssod.errors import (
+    AuditUnavailable,
+    DatabaseUnavailable,
+    Forbidden,
+    InvalidValue,
+    MappingNotFound,
+    MasterLost,
+    NoKeyring,
+    NotBackedUp,
+    TicketRejected,
+)
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
@@ -236,5 +247,39 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
         await m1.mappings.delete(ADMIN, "team", "group:staff", dry_run=False)
         with pytest.raises(MappingNotFound):
             await account_after("group:staff")
+
+    run(scenario)
+
+
+def test_users_have_no_own_mapping_in_an_application_for_groups(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.application_repository.put(BANK._replace(type=ApplicationType.GROUP), None)
+        await m1.authorizer.reload()
+        for act in (
+            lambda: m1.mappings.get_own(ALICE, "bank"),
+            lambda: m1.mappings.put_own(ALICE, "bank", MappingSpec("user:alice", "A"), dry_run=False),
+            lambda: m1.mappings.delete_own(ALICE, "bank", dry_run=False),
+        ):
+            with pytest.raises(InvalidValue, match="users have no mappings of their own"):
+                await act()
+
+    run(scenario)
+
+
+def test_retired_secret_encrypts_no_ticket_after_a_rollback_of_the_database(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        m1.application_repository.put(BANK, None)
+        await m1.authorizer.reload()
+        retired, night = m1.node.keyring_for_decryption(), timeline.snapshot()
+        await timeline.rotate(m1)
+        await timeline.settle()
+        timeline.restore_database(night)
+        await timeline.settle()
+        m1.node.keyring_holder.set_keyring(retired)
+        with pytest.raises(NoKeyring, match="is retired"):
+            await m1.tickets.issue(ALICE, "bank")
 
     run(scenario)

@@ -17,11 +17,12 @@ from ssod.db.database import Database
 from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import BackupRecord
-from ssod.errors import VersionConflict
+from ssod.errors import StaleEpoch, VersionConflict
 from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
 from ssod.rotation.batch import Batch, BatchReEncryptor, ReEncryptionBatchResult
 from ssod.rotation.old_versions import OldVersionRepository, OldVersionUpdate
-from ssod.rotation.repository import RotationRepository
+from ssod.rotation.repository import RotationRepository, ValuePlace
+from ssod.rotation.signatures import SignatureRepository
 
 Play = Callable[[Scenario], None]
 
@@ -154,5 +155,23 @@ def test_a_batch_of_large_versions_is_limited_by_its_size(play: Play) -> None:
         current = master.node.keyring_for_decryption().current.id
         updates = [OldVersionUpdate(key, before, current, b"new") for key, before in rest.items()]
         assert repository.store("m1", master.node.state.epoch, current, updates) == 0
+
+    play(scenario)
+
+
+def test_former_master_re_encrypts_no_old_version_and_no_signature(play: Play) -> None:
+    async def scenario(master: Host, other: Host) -> None:
+        retired, versions = await fill_and_rotate(master, other), OldVersionRepository(master.database)
+        keyring, former = master.node.keyring_for_decryption(), ("m1", master.node.state.epoch - 1)
+        batch, _ = versions.read_batch([retired], None, 100)
+        with pytest.raises(StaleEpoch):
+            versions.store(
+                *former, keyring.current.id, [OldVersionUpdate(*each, keyring.current.id, b"new") for each in batch.items()]
+            )
+        # None begins with the small tables.
+        for after in (None, ValuePlace("config", "", "", "")):
+            with pytest.raises(StaleEpoch):
+                SignatureRepository(master.database).re_encrypt(keyring, counting_random(), former, after, 100)
+        assert versions.read_batch([retired], None, 100)[0] == batch
 
     play(scenario)

@@ -13,11 +13,12 @@ from typing import Any
 import msgspec
 import pyrage
 import pytest
+import zstandard
 from keys import make_keyring, secret
 from rights_fixtures import put_application, put_value
 from simulation import ADMIN, Host, World
 from simulation_fixtures import Run
-from snapshot_files import FakeDisk, names_in
+from snapshot_files import FakeDisk, names_in, snapshot_of_day
 from timeline import Timeline
 
 from ssod.config import AccessConfig, Config, DatabaseConfig, ServerConfig, SnapshotPlaceConfig, SnapshotsConfig
@@ -208,3 +209,27 @@ def test_snapshots_go_only_to_signed_standbys_and_each_place_has_its_own_retenti
         ]
 
     run(scenario)
+
+
+def test_snapshot_in_memory_has_a_limit(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(world: World) -> None:
+        _, keyring = await master_with_value(world)
+        unmounted = str(world.root / "unmounted" / "own")
+        file = file_of(make(world, keyring, directory=unmounted))
+        monkeypatch.setattr("ssod.snapshots.writer.MAX_BYTES_IN_MEMORY", file.stat().st_size // 2)
+        with pytest.raises(SnapshotFailed, match="unmounted"):
+            make(world, keyring, directory=unmounted)
+        assert list(file.parent.iterdir()) == [file]
+
+    run(scenario)
+
+
+@pytest.mark.parametrize(("is_after_the_end", "length"), [(False, 10_001), (True, 1)], ids=["too long", "after the end"])
+def test_line_that_does_not_end_is_damage(is_after_the_end: bool, length: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Anybody can encrypt for a recipient, and a small file can hold gigabytes of compressed text."""
+    monkeypatch.setattr("ssod.snapshots.content.MAX_LINE_BYTES", 10_000)
+    about = check_snapshot(snapshot_of_day(0).open()).about
+    lines = [Start(about, True, [], msgspec.Raw(b"{}")), End({})] if is_after_the_end else []
+    text = b"".join(msgspec.json.encode(line) + b"\n" for line in lines) + b"x" * length
+    with pytest.raises(BackupDamaged, match="a line that does not end"):
+        read_content(BytesIO(pyrage.encrypt(zstandard.compress(text), [IDENTITY.to_public()])), about, IDENTITY, lambda _: None)

@@ -7,6 +7,7 @@ import signal
 import stat
 import subprocess
 import tracemalloc
+from io import BytesIO
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -17,8 +18,10 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT
 
+from ssod.cli.formats.csv_reader import InputLineError
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import render_export
+from ssod.cli.formats.export_yaml import read_yaml_items
 from ssod.cli.formats.import_batches import split_import_batches
 
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
@@ -374,3 +377,12 @@ def test_import_suggests_quotes_for_text_that_is_yaml_syntax(ssoctl: Ssoctl, tex
     assert result.code == 2
     assert "in quotes" in result.err
     assert "secret" not in result.err
+
+
+def test_import_limits_the_values_with_an_anchor_in_all_entries_together(monkeypatch: pytest.MonkeyPatch) -> None:
+    """They stay in memory until the end of the file."""
+    monkeypatch.setattr("ssod.cli.formats.export_yaml.MAX_YAML_ENTRY_CHARACTERS", 250_000)
+    entries = [f"- {{name: a{number}, users: &users{number} [{'x' * 100_000}]}}\n" for number in range(3)]
+    assert list(read_yaml_items(BytesIO("".join(["applications:\n", *entries[:2]]).encode())))
+    with pytest.raises(InputLineError, match="the values with an anchor"):
+        list(read_yaml_items(BytesIO("".join(["applications:\n", *entries]).encode())))

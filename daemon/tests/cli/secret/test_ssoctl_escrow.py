@@ -5,6 +5,7 @@ wrong share.
 from __future__ import annotations
 
 import json
+import os
 import stat
 import subprocess
 import sys
@@ -17,6 +18,8 @@ from needs import require
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT, KEY
 
+from ssod.cli.common.errors import UsageError
+from ssod.cli.secret.escrow import create_escrow
 from ssod.core.crypto.shares import combine_shares
 
 COMPARE = "POST /v1/secret/backup/compare"
@@ -127,3 +130,19 @@ def test_verify_reports_whether_a_backup_fits_the_database(fake: FakeSsod, ssoct
     assert ssoctl(*command).code == 1
     share.write_bytes(b"age-encryption.org/v1\n")
     assert "still encrypted for its holder" in ssoctl(*command).err
+
+
+def test_shares_are_not_published_if_the_disk_returns_a_wrong_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Alice and Bob alone could still open the backup."""
+    sync = os.fsync
+
+    def damage_carols_share(descriptor: int) -> None:
+        if "carol" in os.readlink(f"/proc/self/fd/{descriptor}"):
+            os.ftruncate(descriptor, os.fstat(descriptor).st_size - 1)
+        sync(descriptor)
+
+    monkeypatch.setattr(os, "fsync", damage_carols_share)
+    holders = [(name, str(pyrage.x25519.Identity.generate().to_public())) for name in ("alice", "bob", "carol")]
+    with pytest.raises(UsageError, match="do not combine"):
+        create_escrow(tmp_path / "shares", 2, holders)
+    assert list(tmp_path.iterdir()) == []
