@@ -56,8 +56,6 @@ def test_every_server_decrypts_after_each_kill_and_a_restart(env: Environment, d
     assert points
     assert all(env.status(host)["rights"]["checked"] for host in env.servers)
     assert checksums(env, "previous") == before
-    # The previous release opens the port itself, so systemd must have let go of it.
-    assert [re.findall(r'\("(\w+)"', env.ssh(host, "ss -Hltnp 'sport = :8200'")) for host in env.servers] == [["ssod"]] * len(env.servers)
 
 
 def test_status_and_ssoctl_show_the_new_build(env: Environment) -> None:
@@ -88,3 +86,5 @@ def test_previous_release_goes_back_and_keeps_the_new_build(env: Environment, pr
     assert running_versions(env) == {previous.version}
     assert [host for host in env.servers if not decrypts(host)] == []
     assert checksums(env, "previous") == before
+    # The previous release opens the port itself, so systemd must have let go of it.
+    assert [re.findall(r'\("(\w+)"', env.ssh(host, "ss -Hltnp 'sport = :8200'")) for host in env.servers] == [["ssod"]] * len(env.servers)
