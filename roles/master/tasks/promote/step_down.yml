@@ -4,7 +4,7 @@
     state: inactive
     caller: "{{ hostvars[_sso_old_master].sso_operator | default(sso_operator) }}"
   become: true
-  delegate_to: "{{ _sso_old_master }}"
+  delegate_to: "{{ _sso_old_master or _sso_candidate }}"  # Ansible reports an empty name even if it skips the task
   run_once: true
   register: __sso_stepped_down
   timeout: 5
