@@ -137,6 +137,7 @@ def test_check_mode_meets_a_rule_of_the_database_host_that_blocks_the_credential
 def test_check_mode_opens_the_snapshot_and_changes_nothing(place: str, env: Environment, disaster: Disaster) -> None:
     run = env.run_playbook("recover", *disaster.options(f"{place}/{disaster.snapshot}"), "--check")
     assert f"recovering from {place}/{disaster.snapshot}" in run.text
+    assert "each server needs these Unix groups" in run.text
     assert run.changed > 0
     assert traces(env) == []
 

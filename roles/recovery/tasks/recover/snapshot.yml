@@ -24,5 +24,13 @@
       vars:
         _sso_source: "{{ _sso_recover_snapshot if _sso_recover_snapshot | holdfast.sso.full_path is file else _sso_fetched.source | default('') }}"
 
+    # The installation may create some of them, so a missing one is refused only after it.
+    - name: Show which groups the servers need
+      ansible.builtin.debug:
+        msg: "each server needs these Unix groups, or other names for them in sso_recover_principals: {{ _sso_groups | join(', ') }}"
+      vars:
+        _sso_groups: "{{ _sso_proof.proof.principals | select('match', 'group:') | map('regex_replace', '^group:', '') | list }}"
+      when: _sso_groups | length > 0
+
 - name: Read the files
   ansible.builtin.import_tasks: recover/read_dump.yml
