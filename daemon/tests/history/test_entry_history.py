@@ -16,6 +16,7 @@ from ssod.core.history import UNKNOWN_AUTHOR, split_page
 from ssod.core.restore import Target
 from ssod.db import schema as t
 from ssod.errors import Forbidden, MappingDisabled, RollbackRefused, VersionConflict, VersionNotFound, WouldLoseData
+from ssod.history.repository import HistoryRepository
 from ssod.history.restore_repository import RestoreRepository
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType
@@ -326,5 +327,17 @@ def test_changes_of_the_environment_need_an_environment_wide_role(on_servers: On
         for call, application in ((OWNER, None), (USER, "store"), (caller("user:eve"), "store")):
             with pytest.raises(Forbidden):
                 await m1.history.changes(call, application, 0, 2**62, 100)
+
+    on_servers(scenario)
+
+
+def test_versions_are_listed_on_a_new_connection(on_servers: OnServers) -> None:
+    """Its first transaction begins with a check of the environment. After a query, the isolation level cannot change."""
+
+    async def scenario(master: Host, _other: Host) -> None:
+        await write(master, "c", {"password": "first"})
+        application = await master.authorizer.load_application("store")
+        master.database.replace_connections()
+        assert len(HistoryRepository(master.database).list_versions(application, config("c"), 0)) == 1
 
     on_servers(scenario)

@@ -92,13 +92,17 @@ class Database:
         """
         return self.transaction_on(self._read_engine)
 
-    @contextmanager
-    def consistent_read(self) -> Iterator[Connection]:
-        """A long transaction that sees the data of one moment, and blocks no writer."""
+    def repeatable_read(self) -> AbstractContextManager[Connection]:
+        """A transaction that sees the data of one moment, and blocks no writer."""
         is_postgresql = self.dialect_name == "postgresql"
         options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: True}
-        with self.transaction_on(self.engine.execution_options(**options)) as connection:
-            if is_postgresql:
+        return self.transaction_on(self.engine.execution_options(**options))
+
+    @contextmanager
+    def consistent_read(self) -> Iterator[Connection]:
+        """Like `repeatable_read`, but it may take minutes."""
+        with self.repeatable_read() as connection:
+            if self.dialect_name == "postgresql":
                 connection.exec_driver_sql(_LONG_READ_SETUP_SQL)
             yield connection
 

@@ -92,9 +92,7 @@ def _read_current_version(connection: Connection, entry: Entry) -> int | None:
 class HistoryRepository(Repository):
     def list_versions(self, application: Application, entry: Entry, since: int) -> list[Version]:
         """The versions of a configuration or mapping, newest first. Leaves out those that were replaced before the time `since`."""
-        with self._database.transaction() as connection:
-            if connection.dialect.name == "postgresql":  # otherwise, a write between these statements would look like a gap
-                connection.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        with self._database.repeatable_read() as connection:  # otherwise, a write between these statements would look like a gap
             current = _read_current_version(connection, entry)
             newest = max(current or 0, *read_newest_versions(connection, entry.application, entry.kind, [entry.name])[entry.name])
             key_ids = signer_of(connection).state.signing_key_ids()
