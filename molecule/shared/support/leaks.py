@@ -20,7 +20,17 @@ from .environment import Environment
 from .waiting import wait_for
 
 # Open backups with the project's own dependency here. The restore scenario tests that Debian's `age` opens them too.
-OPEN_BACKUP = "import sys, pyrage; sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))"
+# age times a short trial of scrypt. If the machine is busy at that moment, it refuses the file as too much work, so ask again, as ssod does.
+OPEN_BACKUP = """
+import sys, pyrage
+for attempts_left in reversed(range(20)):
+    try:
+        sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))
+        break
+    except pyrage.DecryptError as error:
+        if not attempts_left or not str(error).startswith('Excessive work parameter'):
+            raise
+"""
 CANARY_FILE = "/var/log/planted"
 FIND_FILES = (
     "find /var/log /var/lib/ssod /etc/ssod /var/backups /var/lib/systemd/coredump /run/ssod /tmp /var/tmp -type f -size -20M"
@@ -42,7 +52,7 @@ def _secrets_in_backups(environment: Environment) -> dict[str, bytes]:
     backups = passphrase_backups(environment)
     assert backups, f"there is no backup below {directory}"
     for backup in backups:
-        done = subprocess.run([sys.executable, "-c", OPEN_BACKUP, str(backup), str(passphrase)], check=True, capture_output=True)
+        done = subprocess.run([sys.executable, "-c", OPEN_BACKUP, str(backup), str(passphrase)], check=True, stdout=subprocess.PIPE)
         for key in json.loads(done.stdout)["keys"]:
             matches[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
     return matches
