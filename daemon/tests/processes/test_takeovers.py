@@ -177,7 +177,9 @@ def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
     assert refusal["next"].startswith("takeovers are paused")
     (ended,) = m2.ok("POST", "/v1/master/resume", {})["ended"]
     assert ended["reason"] == "new switches"
-    wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
+    # The delays of both standbys may have passed during the pause. Then the one that checks first takes over.
+    masters = wait_for(lambda: [each for each in (m2, m3) if is_master(each)], "a standby acts", target=TAKEOVER_AFTER + SLACK)
+    assert [each.name for each in masters] == [master_seen_by(m2)[0]]
 
 
 def test_nobody_takes_over_from_a_master_that_was_deactivated(ready: Fleet) -> None:
