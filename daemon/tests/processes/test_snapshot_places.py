@@ -56,7 +56,7 @@ def test_each_place_has_its_own_retention_and_keeps_foreign_files(fleet: FleetFa
         place(locked, "keep_last = 1", "delete = false"),
     ]
     servers = fleet("m1", "m2", prepare=with_snapshots(f'rclone_config = "{config}"', "keep_last = 2", "keep_daily = 0", *places))
-    wait_until_saved(servers["m1"], "server m2")
+    wait_until_saved(servers["m1"], "server m1", "server m2")
     names = [create(servers["m1"])[0] for _ in range(4)]
 
     assert snapshots_in(servers["m1"].root / "snapshots") == snapshots_in(servers["m2"].root / "snapshots") == names[-2:]
@@ -114,9 +114,10 @@ def test_overdue_place_is_reported_everywhere_until_it_is_back(fleet: FleetFacto
     newest = places_of(plain)["server m1"]["snapshot"]
     (servers["m1"].root / "snapshots" / newest).unlink()  # as somebody who frees space would
     share.mkdir()
-    assert wait_until_saved(plain, str(share))[str(share)]["snapshot"] > newest
+    assert wait_until_saved(plain, "server m1", str(share))[str(share)]["snapshot"] > newest
     wait_for(lambda: len(sent()) == 2, "the end of the event is sent")
-    assert ssoctl("check-health", "--certificate-days", "0", server=plain).returncode == 0
+    health = ssoctl("check-health", "--certificate-days", "0", server=plain)
+    assert health.returncode == 0, health.stdout
 
 
 @pytest.mark.slow
@@ -125,7 +126,7 @@ def test_failure_to_remove_old_snapshots_is_reported_everywhere_until_it_ends(fl
     (share := tmp_path / "share").mkdir()
     servers = fleet("m1", "m2", "s1", prepare=with_snapshots("interval = 86400", "keep_last = 1", "keep_daily = 0", place(share)))
     master, plain = servers["m1"], servers["s1"]
-    wait_until_saved(master, "server m2", str(share))
+    wait_until_saved(master, "server m1", "server m2", str(share))
     old = create(master)[0]
     with ExitStack() as mounts:
         for file in (share / old, servers["m2"].root / "snapshots" / old):  # even root cannot remove a mount point
@@ -194,7 +195,7 @@ def test_snapshots_leave_room_on_a_servers_disk(
     share.mkdir()
     servers = fleet("m1", "m2", prepare=with_snapshots("interval = 86400", "keep_last = 100", place(share)))
     master, disks = servers["m1"], [servers[name].root / "snapshots" for name in ("m1", "m2")]
-    wait_until_saved(master, "server m2", str(share))
+    wait_until_saved(master, "server m1", "server m2", str(share))
     for disk in disks:
         mount_small_disk(disk)
     for number in range(4):
