@@ -79,5 +79,5 @@ def test_a_postgresql_whose_data_has_vanished_is_not_initialized_again(env: Envi
     data = "/var/lib/pgsql/data"
     with changed(env, "db1", f"systemctl stop postgresql && mount -t tmpfs none {data}", f"umount {data} && systemctl start postgresql"):
         run = env.run_failing_playbook("site")
-    assert (HEADING in run.text, "recover" in run.text, run.changed) == (True, True, 0)
+    assert (HEADING in run.text, "run restore_database.yml" in run.text, run.changed) == (True, True, 0)
     env.wait_until_healthy()
