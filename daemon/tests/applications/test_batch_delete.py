@@ -17,7 +17,7 @@ from ssod.applications.config_repository import ConfigRepository, WriteOptions
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository, read_environment
+from ssod.db.environment import EnvironmentRepository, lock_and_read_environment
 from ssod.db.records import (
     ALL_DATA_MARKER,
     Application,
@@ -170,7 +170,7 @@ def test_deletion_does_not_block_other_transactions(
     """
     assert not repository.delete("people", with_data=True)
     with open_database().transaction() as connection:
-        read_environment(connection, lock=True)
+        lock_and_read_environment(connection)
         assert clear(repository, "people")
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
 

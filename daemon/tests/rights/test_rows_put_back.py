@@ -19,7 +19,6 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.rights import RowId, Withdrawal
 from ssod.db.changes import Change
 from ssod.db.records import UnitCredential
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import DatabaseUnavailable, Forbidden, RowNotTrusted, TicketsNotAllowed
 from ssod.export.document import ApplicationEntry, ImportRequest, RoleEntry, UnitCredentialEntry
@@ -294,12 +293,12 @@ def test_a_row_that_was_read_just_before_a_change_is_not_reported(run: Run) -> N
         (m1,) = await world.servers("m1")
         await fill(m1)
         with m1.database.read_only_connection() as connection:
-            signer = signer_of(connection)
+            signer = connection.signer
             row = connection.execute(select(APPLICATIONS.table).filter_by(name="store")).mappings().one()
         await put_application(m1, "store", "user:ann")
         assert signer.check(APPLICATIONS, row).cause is None
         with m1.database.read_only_connection() as connection:
-            assert signer_of(connection).check(APPLICATIONS, row).cause == "withdrawn"
+            assert connection.signer.check(APPLICATIONS, row).cause == "withdrawn"
 
     run(scenario)
 

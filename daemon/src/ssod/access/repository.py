@@ -5,7 +5,7 @@ revoked certificates.
 from collections.abc import Collection, Iterable
 from datetime import datetime
 
-from sqlalchemy import Connection, insert, select, update
+from sqlalchemy import insert, select, update
 
 from ssod.access.revocation_repository import read_revocations
 from ssod.db import schema as t
@@ -13,10 +13,10 @@ from ssod.db.applications import read_applications_for_policy
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment
+from ssod.db.environment import lock_and_read_environment
 from ssod.db.records import AccessPolicy
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import ROLE_MEMBERS, SSO_SWITCH, Columns
 
@@ -25,41 +25,41 @@ Members = dict[str, frozenset[str]]
 _SELECT_SSO_SWITCH = select(t.environment.c.one, t.environment.c.disabled_at, t.environment.c.signature)
 
 
-def _read_members(connection: Connection) -> tuple[Members, Members]:
+def _read_members(connection: SigningConnection) -> tuple[Members, Members]:
     """The members that count, and those that this server cannot check."""
     valid: dict[str, set[str]] = {}
     unchecked: dict[str, set[str]] = {}
     for row in connection.execute(select(t.role_member)).mappings():
-        verdict = signer_of(connection).check(ROLE_MEMBERS, row)
+        verdict = connection.signer.check(ROLE_MEMBERS, row)
         if verdict.grants or verdict.cause == "unchecked":
             (valid if verdict.grants else unchecked).setdefault(row["role"], set()).add(row["principal"])
     return {role: frozenset(each) for role, each in valid.items()}, {role: frozenset(each) for role, each in unchecked.items()}
 
 
-def read_role_members(connection: Connection) -> Members:
+def read_role_members(connection: SigningConnection) -> Members:
     """Raises NoKeyring if this server cannot check them."""
     members, unchecked = _read_members(connection)
     if unchecked:
-        raise signer_of(connection).state.missing_secret_error()
+        raise connection.signer.state.missing_secret_error()
     return members
 
 
-def write_role_members(connection: Connection, role: str, desired: frozenset[str]) -> frozenset[str]:
+def write_role_members(connection: SigningConnection, role: str, desired: frozenset[str]) -> frozenset[str]:
     """Returns the earlier members. The transaction must have locked the environment."""
     columns = t.role_member.c
     before = read_role_members(connection).get(role, frozenset())
     delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
     if added := sorted(desired - before):
         connection.execute(
-            insert(t.role_member), [signer_of(connection).sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
+            insert(t.role_member), [connection.signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
         )
     announce_changes(connection, Change("role", name=role))
     return before
 
 
-def _sso_disabled_at(connection: Connection, row: Columns) -> datetime | None:
+def _sso_disabled_at(connection: SigningConnection, row: Columns) -> datetime | None:
     """If no server has signed that SSO is enabled, it is disabled."""
-    signer = signer_of(connection)
+    signer = connection.signer
     had_keyring, verdict = signer.keyring is not None, signer.check(SSO_SWITCH, row)
     if row["disabled_at"] is not None:
         return as_utc(row["disabled_at"])
@@ -83,9 +83,9 @@ class AccessRepository(Repository):
     def replace_role_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
         """Returns the earlier members. This also deletes the rows of the role that do not count."""
         with self._database.transaction() as connection:
-            signer_of(connection).require_keyring()
+            connection.signer.require_keyring()
             # let two requests at the same time run one after the other
-            read_environment(connection, lock=True)
+            lock_and_read_environment(connection)
             return write_role_members(connection, role, frozenset(principals))
 
     def set_sso_disabled(self, disabled_at: datetime | None) -> datetime | None:
@@ -93,7 +93,7 @@ class AccessRepository(Repository):
         was disabled, or None if it is enabled.
         """
         with self._database.transaction() as connection:
-            signer, old = signer_of(connection), connection.execute(_SELECT_SSO_SWITCH.with_for_update()).mappings().one()
+            signer, old = connection.signer, connection.execute(_SELECT_SSO_SWITCH.with_for_update()).mappings().one()
             if disabled_at is None:
                 signer.require_keyring()
             elif old["disabled_at"] is not None:

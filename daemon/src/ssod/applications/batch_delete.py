@@ -15,7 +15,6 @@ from ssod.db.changes import Change, announce_changes
 from ssod.db.entries import ENTRY_TABLES, MAX_BATCH_BYTES, StoredEntry, name_column, read_entries, take_batch, value_table
 from ssod.db.history import HistoryWriter
 from ssod.db.records import ALL_DATA_MARKER
-from ssod.db.signing.signer import signer_of
 
 # One transaction deletes or changes at most this many configurations or mappings.
 DELETION_BATCH_ROWS = 1000
@@ -59,7 +58,7 @@ def delete_data_batch(
         # PostgreSQL's first search after a deletion is slow, because it still reads the deleted rows. So search once here. Then the
         # next step, which locks the environment, is fast.
         return DELETION_START_CURSOR if ALL_DATA_MARKER in deleting and exceeds_one_batch(connection, application, 0) else None
-    signer_of(connection).skip_unseen()
+    connection.signer.skip_unseen()
     entries = read_entries(connection, kind, application, names, lock=True)
     if ALL_DATA_MARKER in deleting:
         history.delete_entries(kind, entries)

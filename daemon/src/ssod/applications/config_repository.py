@@ -27,7 +27,7 @@ from ssod.db.entries import StoredEntry, content_of_entry, read_entries
 from ssod.db.environment import lock_environment
 from ssod.db.history import EntryChange, HistoryWriter, read_newest_versions, write_action
 from ssod.db.records import ConfigEntry, ConfigRecord
-from ssod.db.signing.signer import RowSigner, signer_of
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS
 from ssod.errors import ConfigNotFound
 
@@ -69,7 +69,7 @@ def write_config(history: HistoryWriter, desired: ConfigRecord, key_id: bytes | 
 
     Raises VersionConflict, ConfigNotFound, and InvalidValue if the application cannot have these values.
     """
-    connection, application, name, signer = history.connection, history.application, desired.name, signer_of(history.connection)
+    connection, application, name, signer = history.connection, history.application, desired.name, history.connection.signer
     require_config_store(application)
     require_declared_fields(application, desired.envelopes)
     stored = read_entries(connection, "config", application.name, [name], lock=True).get(name)

@@ -25,8 +25,8 @@ from ssod.db.environment import lock_environment
 from ssod.db.history import EntryChange, HistoryWriter, read_next_history_time, write_action
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, UNIT_GRANTS
 from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
@@ -47,7 +47,7 @@ def _require_application_row(connection: Connection, name: str) -> Any:
     return row
 
 
-def read_live_application(connection: Connection, name: str) -> Application:
+def read_live_application(connection: SigningConnection, name: str) -> Application:
     """The application without the fields that are being deleted. Raises ApplicationNotFound."""
     found = next(iter(read_applications(connection, [name])), None)
     application = found.visible_to_callers if found else None
@@ -64,7 +64,7 @@ def require_expected_version(label: str, actual: int, expected: int | None) -> N
         )
 
 
-def lock_and_require_current_key(connection: Connection, key_id: bytes | None) -> None:
+def lock_and_require_current_key(connection: SigningConnection, key_id: bytes | None) -> None:
     """Lock the environment. Raises StaleMasterSecret if the values to write were encrypted with a secret that is no longer the
     current one. `key_id` is that secret, or None if there are no values.
     """
@@ -135,11 +135,11 @@ def require_config_store(application: Application) -> None:
         )
 
 
-def _delete_grants(connection: Connection, application: str, deleting: Collection[str]) -> list[tuple[str, str, str, str]]:
+def _delete_grants(connection: SigningConnection, application: str, deleting: Collection[str]) -> list[tuple[str, str, str, str]]:
     """Delete the grants of the data in `deleting`. Returns those that counted."""
     if not deleting:
         return []
-    signer, grants = signer_of(connection), t.unit_credential.c.application == application
+    signer, grants = connection.signer, t.unit_credential.c.application == application
     if ALL_DATA_MARKER not in deleting:
         grants &= t.unit_credential.c.field.in_(deleting)
     rows = connection.execute(select(t.unit_credential).where(grants)).all()
@@ -159,13 +159,13 @@ def _record_replacement(history: HistoryWriter, change: EntryChange, deleting: C
     return version
 
 
-def _update_application(connection: Connection, application: Application, old: Any) -> None:
-    signed = signer_of(connection).sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
+def _update_application(connection: SigningConnection, application: Application, old: Any) -> None:
+    signed = connection.signer.sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
     connection.execute(update(t.application).where(t.application.c.name == application.name).values(signed))
     announce_changes(connection, Change("application", application.name))
 
 
-def _mark_data_for_deletion(connection: Connection, application: Application, old: Any, deleting: Collection[str]) -> None:
+def _mark_data_for_deletion(connection: SigningConnection, application: Application, old: Any, deleting: Collection[str]) -> None:
     """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
     fields = [
         msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
@@ -177,10 +177,10 @@ def _mark_data_for_deletion(connection: Connection, application: Application, ol
 
 
 def insert_application(
-    connection: Connection, application: Application, author: Author, change: EntryChange | None = None
+    connection: SigningConnection, application: Application, author: Author, change: EntryChange | None = None
 ) -> Application:
     """Create an application, and return it as stored. With `change`, it is a deleted one that comes back."""
-    signer, name = signer_of(connection), application.name
+    signer, name = connection.signer, application.name
     if change is None:
         has_history = connection.scalar(select(t.history.c.version).filter_by(application=name).limit(1)) is not None
         is_reused = has_history or signer.was_deleted(APPLICATIONS.row_id({"name": name}))
@@ -191,7 +191,7 @@ def insert_application(
     return application._replace(version=version)
 
 
-def replace_definition(connection: Connection, desired: Application, author: Author) -> Application:
+def replace_definition(connection: SigningConnection, desired: Application, author: Author) -> Application:
     """Store a new version, and return it. The caller must have locked the environment, and checked that no data must go."""
     row = _require_application_row(connection, desired.name)
     before = application_from_row(connection, row)
@@ -256,7 +256,7 @@ class ApplicationRepository(Repository):
         """
         with index_scan_transaction(self._database) as connection:
             lock_environment(connection)  # every write of a value locks this too, so none is added meanwhile
-            signer_of(connection).require_keyring()
+            connection.signer.require_keyring()
             row = _read_application_row(connection, desired.name, lock=True)
             require_expected_version(f"application {desired.name}", 0 if row is None else row.version, if_version)
             if row is None:

@@ -10,7 +10,7 @@ from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits
 from ssod.core.rights import Verdict, row_right
 from ssod.db import schema as t
 from ssod.db.records import ALL_DATA_MARKER, Application
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import APPLICATIONS, HISTORY_COLUMNS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, detail_right
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
@@ -107,9 +107,9 @@ def _application_from_verdict(row: Columns, verdict: Verdict) -> Application:
     return (parse_application(remaining) if remaining else _application_without_rights(row))._replace(rejected=verdict.cause)
 
 
-def application_from_row(connection: Connection, row: Any) -> Application:
+def application_from_row(connection: SigningConnection, row: Any) -> Application:
     """The application with those of its rights that count. Raises NoKeyring if this server cannot check them."""
-    signer = signer_of(connection)
+    signer = connection.signer
     verdict = signer.check(APPLICATIONS, row._mapping)
     if verdict.cause == "unchecked":
         raise signer.refusal(APPLICATIONS.row_id(row._mapping), verdict.cause)
@@ -121,11 +121,11 @@ def _select_applications(connection: Connection, names: Collection[str] | None) 
     return list(connection.execute(query if names is None else query.where(t.application.c.name.in_(names))))
 
 
-def read_applications(connection: Connection, names: Collection[str] | None = None) -> list[Application]:
+def read_applications(connection: SigningConnection, names: Collection[str] | None = None) -> list[Application]:
     return [application_from_row(connection, row) for row in _select_applications(connection, names)]
 
 
-def read_applications_for_policy(connection: Connection, names: Collection[str] | None) -> list[Application]:
+def read_applications_for_policy(connection: SigningConnection, names: Collection[str] | None) -> list[Application]:
     """Like `read_applications`, but one that this server cannot check has no rights, and raises no error."""
     rows = [row._mapping for row in _select_applications(connection, names)]
-    return [_application_from_verdict(row, signer_of(connection).check(APPLICATIONS, row)) for row in rows]
+    return [_application_from_verdict(row, connection.signer.check(APPLICATIONS, row)) for row in rows]

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
-from sqlalchemy import Connection, Engine, Row, Select, event, select
+from sqlalchemy import Engine, Row, Select, event, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
@@ -17,6 +17,7 @@ from ssod.db.connections import DbConnectionRegistry
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
@@ -83,23 +84,23 @@ class Database:
     def dialect_name(self) -> str:
         return self.engine.dialect.name
 
-    def transaction(self) -> AbstractContextManager[Connection]:
+    def transaction(self) -> AbstractContextManager[SigningConnection]:
         return self.transaction_on(self.engine)
 
-    def read_only_connection(self) -> AbstractContextManager[Connection]:
+    def read_only_connection(self) -> AbstractContextManager[SigningConnection]:
         """Like `transaction`, but only for reading. This sends no BEGIN and COMMIT to PostgreSQL, which halves the number of
         requests. The result is the same, because each statement sees all data that was committed before it.
         """
         return self.transaction_on(self._read_engine)
 
-    def repeatable_read(self) -> AbstractContextManager[Connection]:
+    def repeatable_read(self) -> AbstractContextManager[SigningConnection]:
         """A transaction that sees the data of one moment, and blocks no writer."""
         is_postgresql = self.dialect_name == "postgresql"
         options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: True}
         return self.transaction_on(self.engine.execution_options(**options))
 
     @contextmanager
-    def consistent_read(self) -> Iterator[Connection]:
+    def consistent_read(self) -> Iterator[SigningConnection]:
         """Like `repeatable_read`, but it may take minutes."""
         with self.repeatable_read() as connection:
             if self.dialect_name == "postgresql":
@@ -118,14 +119,14 @@ class Database:
                 return connection.execute(statement).all()
 
     @contextmanager
-    def transaction_on(self, engine: Engine) -> Iterator[Connection]:
+    def transaction_on(self, engine: Engine) -> Iterator[SigningConnection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
             announced, signer, is_committing = TransactionChanges(), RowSigner(self.rights), False
             try:
-                with engine.begin() as connection:
+                connection = SigningConnection(engine, signer)
+                with connection, connection.begin():
                     pending = collect_announced_changes(connection)
-                    signer.attach(connection)
                     if self._may_be_replaced and self._own_environments():
                         self.require_own_environment(connection.scalar(select(t.environment.c.id)))
                     yield connection

@@ -12,7 +12,7 @@ from ssod.core.history import EntryKind
 from ssod.db.bulk import where_any_of
 from ssod.db.clock import as_utc, to_microseconds
 from ssod.db.records import Application
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import CONFIGS, MAPPINGS, Columns, SignedTable
 from ssod.errors import Rejected
 
@@ -69,19 +69,21 @@ def read_entries(
 
 
 def content_of_entry(
-    connection: Connection, kind: EntryKind, application: Application, entry: StoredEntry
+    connection: SigningConnection, kind: EntryKind, application: Application, entry: StoredEntry
 ) -> VersionContent | None:
     """Check and decrypt an entry. None if it is rejected, so that no rollback can sign what somebody has forged."""
-    signer = signer_of(connection)
+    signer = connection.signer
     is_rejected = signer.is_checked and signer.inspect(ENTRY_TABLES[kind], entry.row, entry.envelopes).cause is not None
     return None if is_rejected else decrypt_entry(connection, kind, application, entry)
 
 
-def decrypt_entry(connection: Connection, kind: EntryKind, application: Application, entry: StoredEntry) -> VersionContent | None:
+def decrypt_entry(
+    connection: SigningConnection, kind: EntryKind, application: Application, entry: StoredEntry
+) -> VersionContent | None:
     """Decrypt an entry that is checked already. None if that fails."""
     table, row = ENTRY_TABLES[kind], entry.row
     assert table.values is not None  # noqa: S101  for the type checker
-    keyring, place, name = signer_of(connection).keyring, table.values.place, row[table.key_columns[1]]
+    keyring, place, name = connection.signer.keyring, table.values.place, row[table.key_columns[1]]
     if keyring is None:
         return None
     try:
@@ -94,11 +96,11 @@ def decrypt_entry(connection: Connection, kind: EntryKind, application: Applicat
     return VersionContent(application.type, application.created_at, to_microseconds(as_utc(row["updated_at"])), attributes, values)
 
 
-def delete_entry_rows(connection: Connection, kind: EntryKind, application: str, entries: Mapping[str, StoredEntry]) -> None:
+def delete_entry_rows(connection: SigningConnection, kind: EntryKind, application: str, entries: Mapping[str, StoredEntry]) -> None:
     for table in (value_table(kind), ENTRY_TABLES[kind].table):
         connection.execute(delete(table).where(table.c.application == application, name_column(table).in_(list(entries))))
     for entry in entries.values():
-        signer_of(connection).delete(ENTRY_TABLES[kind], entry.row)
+        connection.signer.delete(ENTRY_TABLES[kind], entry.row)
 
 
 def take_batch(sizes: Mapping[_Name, int]) -> list[_Name]:

@@ -47,8 +47,8 @@ from ssod.db.records import (
     ServerRecord,
 )
 from ssod.db.revocations import sign_revocations
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import sign_rows_as_they_are
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import SERVERS, SSO_SWITCH
 from ssod.errors import MasterSecretExists, NotMaster, StaleEpoch, VersionConflict
 
@@ -68,11 +68,15 @@ _SQL_CLIENT_ADDRESS: dict[str, ColumnElement[Any]] = {
 _SHORT_LOCK_TIMEOUT = literal_column("set_config('lock_timeout', '2000', true)", String).label("impatient")
 
 
-def read_environment(connection: Connection, *, lock: bool = False, share: bool = False) -> Environment:
-    """The environment with its keys. With `lock` or `share`, nobody can change it before this transaction ends. Several
-    transactions can hold the `share` lock at the same time.
-    """
-    return _read_environment_and_clock(connection, lock=lock, share=share)[0]
+def read_environment(connection: Connection) -> Environment:
+    return _read_environment_and_clock(connection)[0]
+
+
+def lock_and_read_environment(connection: SigningConnection, *, share: bool = False) -> Environment:
+    """Nobody can change the environment before this transaction ends. Several transactions can hold the `share` lock at once."""
+    environment, clock = _read_environment_and_clock(connection, lock=True, share=share)
+    connection.signer.use_database_clock(clock)
+    return environment
 
 
 def _read_environment_and_clock(connection: Connection, *, lock: bool = False, share: bool = False) -> tuple[Environment, float]:
@@ -82,13 +86,11 @@ def _read_environment_and_clock(connection: Connection, *, lock: bool = False, s
     statement = select(t.environment, clock_column, *_NEXT_KEY_COLUMNS).join_from(
         t.environment, t.next_key, join_condition, isouter=True
     )
-    if lock or share:
+    if lock:
         statement = statement.with_for_update(read=share, of=t.environment)
     row = connection.execute(statement).one()
-    if lock:
-        signer_of(connection).use_database_clock(row.clock)
     keys_query = select(t.master_key).order_by(t.master_key.c.created_at)
-    if (lock or share) and connection.dialect.name == "postgresql":
+    if lock and connection.dialect.name == "postgresql":
         keys_query = keys_query.add_columns(_SHORT_LOCK_TIMEOUT)
     keys = connection.execute(keys_query).all()
     newest = connection.execute(
@@ -126,10 +128,10 @@ def _lock_statement(dialect: str, *, share: bool) -> Select[Any]:
     return select(locked, SQL_NOW_SECONDS[dialect].label("clock"), *([_SHORT_LOCK_TIMEOUT] if dialect == "postgresql" else []))
 
 
-def lock_environment(connection: Connection, *, share: bool = False) -> bytes | None:
-    """Like `read_environment` with `lock` or `share`, but with one short statement. Returns the id of the current secret."""
+def lock_environment(connection: SigningConnection, *, share: bool = False) -> bytes | None:
+    """Like `lock_and_read_environment`, but with one short statement. Returns the id of the current secret."""
     row = connection.execute(_lock_statement(connection.dialect.name, share=share)).one()
-    signer_of(connection).use_database_clock(row.clock)
+    connection.signer.use_database_clock(row.clock)
     key_id: bytes | None = row.current_key_id
     return key_id
 
@@ -161,10 +163,10 @@ def _next_key_from_row(row: Any) -> NextKey | None:
 
 
 @contextmanager
-def master_transaction(database: Database, server: str, epoch: int) -> Iterator[tuple[Connection, Environment]]:
+def master_transaction(database: Database, server: str, epoch: int) -> Iterator[tuple[SigningConnection, Environment]]:
     """Run a transaction as the master of `epoch`. No other server can become the master before it ends. Raises StaleEpoch."""
     with database.transaction() as connection:
-        environment = read_environment(connection, lock=True)
+        environment = lock_and_read_environment(connection)
         require_master_of_epoch(environment, server, epoch)
         holder = environment.holder.id
         if database.instance is not None and holder is not None and holder not in database.instance.current_and_previous_ids:
@@ -173,9 +175,9 @@ def master_transaction(database: Database, server: str, epoch: int) -> Iterator[
         announce_changes(connection, ENVIRONMENT_CHANGE)
 
 
-def require_master_with_secret(connection: Connection, server: str, epoch: int, key_id: bytes) -> None:
+def require_master_with_secret(connection: SigningConnection, server: str, epoch: int, key_id: bytes) -> None:
     """Neither the master nor the current secret changes until the transaction ends. Raises StaleEpoch, VersionConflict."""
-    environment = read_environment(connection, share=True)
+    environment = lock_and_read_environment(connection, share=True)
     require_master_of_epoch(environment, server, epoch)
     if environment.current_key_id != key_id:
         raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
@@ -186,8 +188,8 @@ def require_master_of_epoch(environment: Environment, server: str, epoch: int) -
         raise StaleEpoch(epoch, environment.epoch, environment.master)
 
 
-def server_from_row(connection: Connection, row: Any) -> ServerRecord:
-    signer = signer_of(connection)
+def server_from_row(connection: SigningConnection, row: Any) -> ServerRecord:
+    signer = connection.signer
     verdict = signer.report(SERVERS, row._mapping, signer.inspect(SERVERS, row._mapping))
     return ServerRecord(
         row.name,
@@ -206,7 +208,7 @@ def server_from_row(connection: Connection, row: Any) -> ServerRecord:
     )
 
 
-def read_servers(connection: Connection) -> tuple[ServerRecord, ...]:
+def read_servers(connection: SigningConnection) -> tuple[ServerRecord, ...]:
     return tuple(server_from_row(connection, row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
 
 
@@ -334,7 +336,7 @@ class EnvironmentRepository(Repository):
         database.
         """
         with self._database.transaction() as connection:
-            environment = read_environment(connection, lock=True)
+            environment = lock_and_read_environment(connection)
             if (environment.epoch, environment.current_key_id) != (expected_epoch, expected_key_id):
                 raise StaleEpoch(expected_epoch, environment.epoch, environment.master)
             return make_master(connection, self._database.instance, server, max(environment.epoch, newest_epoch) + 1)
@@ -373,7 +375,7 @@ class EnvironmentRepository(Repository):
                 raise MasterSecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
             connection.execute(insert(t.master_key).values(key._asdict()))
             connection.execute(update(t.environment).values(current_key_id=key.key_id))
-            signer_of(connection).use_keyring(keyring)
+            connection.signer.use_keyring(keyring)
             for table in (SSO_SWITCH, SERVERS):
                 sign_rows_as_they_are(connection, table, connection.execute(select(table.table)).mappings().all())
             sign_revocations(connection, true())

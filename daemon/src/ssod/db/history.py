@@ -19,7 +19,7 @@ from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import SQL_NOW_SECONDS, read_database_microseconds
 from ssod.db.entries import StoredEntry, content_of_entry, delete_entry_rows
 from ssod.db.records import Application
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.errors import VersionConflict
 
 FIELD_SEPARATOR = "\n"
@@ -72,14 +72,14 @@ def read_newest_versions(
     return {name: NewestVersions(recorded or 0, kept or 0) for name, recorded, kept in rows}
 
 
-def read_next_history_time(connection: Connection) -> int:
+def read_next_history_time(connection: SigningConnection) -> int:
     """The time for a change that is made now. It is after all earlier changes, even if the database's clock has gone back."""
     if connection.dialect.name == "sqlite":
         newest, clock = connection.execute(_NEWEST_TIME).scalar_one(), read_database_microseconds(connection)
     else:
         newest, seconds = connection.execute(select(_NEWEST_TIME.scalar_subquery(), SQL_NOW_SECONDS["postgresql"])).one()
         clock = int(seconds * 1_000_000)
-    host = signer_of(connection).state.host
+    host = connection.signer.state.host
     return next_history_time(clock, int(host.earliest_database_time * 1_000_000), newest, is_paused=host.is_expiry_paused)
 
 
@@ -93,7 +93,7 @@ def delete_old_versions(connection: Connection, ranges: Sequence[tuple[str, Entr
 class HistoryWriter:
     """Create one for each application in a transaction. Do that after the lock, because it reads the clock."""
 
-    def __init__(self, connection: Connection, application: Application, author: Author) -> None:
+    def __init__(self, connection: SigningConnection, application: Application, author: Author) -> None:
         self.connection = connection
         self.application = application
         self._author = author
@@ -154,7 +154,7 @@ class HistoryWriter:
         return known.kept
 
     def _old_version_row(self, kind: EntryKind, change: EntryChange, version: int) -> dict[str, Any]:
-        keyring, key = signer_of(self.connection).keyring, (self.application.name, kind, change.name, version)
+        keyring, key = self.connection.signer.keyring, (self.application.name, kind, change.name, version)
         row = dict(zip(("application", "kind", "name", "version"), key, strict=True))
         if keyring is None or change.content is None:
             return row | {"key_id": None, "envelope": None}

@@ -8,6 +8,7 @@ from typing import Any
 from sqlalchemy import ColumnElement, Connection, Table, select, text, tuple_
 
 from ssod.db.database import Database
+from ssod.db.signing.connection import SigningConnection
 
 # The primary key of a row. The next part begins after it.
 Key = tuple[str, ...]
@@ -27,7 +28,7 @@ _FORCE_INDEX_SCAN_SQL = text(
 
 
 @contextmanager
-def index_scan_transaction(database: Database) -> Iterator[Connection]:
+def index_scan_transaction(database: Database) -> Iterator[SigningConnection]:
     """A transaction in which PostgreSQL uses an index to find and sort rows."""
     with database.transaction() as connection:
         if connection.dialect.name == "postgresql":

@@ -10,12 +10,11 @@ from ssod.db import schema as t
 from ssod.db.changes import announce_changes
 from ssod.db.clock import SQL_NOW_TIMESTAMP
 from ssod.db.database import Repository
-from ssod.db.environment import ENVIRONMENT_CHANGE, read_environment, read_servers, server_from_row
+from ssod.db.environment import ENVIRONMENT_CHANGE, lock_and_read_environment, read_servers, server_from_row
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import ServerRecord, ServerReport
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import SERVERS
 from ssod.errors import ServerIsMaster, ServerNotFound
 
@@ -34,8 +33,8 @@ class ServerRepository(Repository):
         with self._database.transaction() as connection:
             # Lock the environment before the server's row, as `remove` does. Otherwise, this transaction would lock the server's
             # row first, and then the environment, which a trigger changes. Then it and `remove` could wait for each other.
-            read_environment(connection, lock=True)
-            signer, old = signer_of(connection), connection.execute(query).mappings().one_or_none()
+            lock_and_read_environment(connection)
+            signer, old = connection.signer, connection.execute(query).mappings().one_or_none()
             if old is None:
                 connection.execute(insert(t.server).values(signer.sign(SERVERS, values | {"enrolled_at": now})))
             elif any(old[column] != values[column] for column in values) or signer.inspect(SERVERS, old).cause not in {
@@ -52,7 +51,7 @@ class ServerRepository(Repository):
     def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
         """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""
         with self._database.transaction() as connection:
-            if read_environment(connection, lock=True).master == name:
+            if lock_and_read_environment(connection).master == name:
                 raise ServerIsMaster(f"{name} is the master", next_step="make another server the master first")
             if delete_signed_rows(connection, SERVERS, t.server.c.name == name) == 0:
                 raise ServerNotFound(f"server {name} is not enrolled")

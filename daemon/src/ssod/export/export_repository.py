@@ -6,15 +6,13 @@ An import signs what it gets. So an export never has a row that this server reje
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from sqlalchemy import Connection
-
 from ssod.access.repository import read_role_members
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, read_applications
 from ssod.db.database import Repository
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_after_key
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import inspect_rows
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, Columns, SignedTable
 from ssod.export.import_repository import StoreRows, application_mapping_from_row, config_from_row
 from ssod.unit_credentials.repository import valid_grants
@@ -32,20 +30,22 @@ class ExportCursor(NamedTuple):
 
 # A function that reads rows after a primary key, up to a limit, and adds them to `StoreRows`. For each row, it yields the primary
 # key, and the size of the encrypted values.
-_ExportSectionReader = Callable[[Connection, StoreRows, Key | None, int], Iterator[tuple[Key, int]]]
+_ExportSectionReader = Callable[[SigningConnection, StoreRows, Key | None, int], Iterator[tuple[Key, int]]]
 
 
-def _export_applications(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
+def _export_applications(
+    connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int
+) -> Iterator[tuple[Key, int]]:
     for key, row in read_rows_after_key(connection, t.application, ("name",), after, limit):
         application = application_from_row(connection, row).visible_to_callers
         if application is not None:
             if application.rejected is not None:
-                raise signer_of(connection).refusal(APPLICATIONS.row_id(row._mapping), application.rejected)
+                raise connection.signer.refusal(APPLICATIONS.row_id(row._mapping), application.rejected)
             rows.applications.append(application)
         yield key, 0
 
 
-def _export_roles(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
+def _export_roles(connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
     for role, members in sorted(read_role_members(connection).items()):
         if after is None or (role,) > after:
             rows.roles[role] = members
@@ -53,10 +53,10 @@ def _export_roles(connection: Connection, rows: StoreRows, after: Key | None, li
 
 
 def _live_rows_with_values(
-    connection: Connection, table: SignedTable, after: Key | None, limit: int
+    connection: SigningConnection, table: SignedTable, after: Key | None, limit: int
 ) -> Iterator[tuple[Key, Columns | None, dict[str, bytes]]]:
     """For each row, yield its key, the row, and its values by field. If a row is being deleted, yield None in place of the row."""
-    signer, owners = signer_of(connection), read_rows_after_key(connection, table.table, table.key_columns, after, limit)
+    signer, owners = connection.signer, read_rows_after_key(connection, table.table, table.key_columns, after, limit)
     applications = {each.name: each.visible_to_callers for each in read_applications(connection, {key[0] for key, _ in owners})}
     for row, values, verdict in inspect_rows(connection, table, owners):
         row_id = table.row_id(row)
@@ -68,21 +68,23 @@ def _live_rows_with_values(
             yield row_id.key, row, application.omit_deleting_fields(dict(values))
 
 
-def _export_configs(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
+def _export_configs(connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
     for key, row, values in _live_rows_with_values(connection, CONFIGS, after, limit):
         if row is not None:
             rows.configs.append(config_from_row(row, values))
         yield key, sum(map(len, values.values()))
 
 
-def _export_mappings(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
+def _export_mappings(connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
     for key, row, values in _live_rows_with_values(connection, MAPPINGS, after, limit):
         if row is not None:
             rows.mappings.append(application_mapping_from_row(row, values))
         yield key, sum(map(len, values.values()))
 
 
-def _export_unit_credentials(connection: Connection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:
+def _export_unit_credentials(
+    connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int
+) -> Iterator[tuple[Key, int]]:
     for key, row in read_rows_after_key(connection, t.unit_credential, ("unit", "credential"), after, limit):
         rows.unit_credentials.extend(valid_grants(connection, [row]))
         yield key, 0

@@ -35,8 +35,8 @@ from ssod.db.database import Repository
 from ssod.db.history import EntryChange, HistoryWriter
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, MappingChange, UnitCredential
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import read_row_with_values
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row, write_mappings
@@ -92,11 +92,11 @@ class NewVersion(NamedTuple):
 
 
 def _read_with_values(
-    connection: Connection, table: SignedTable, keys: Sequence[Key]
+    connection: SigningConnection, table: SignedTable, keys: Sequence[Key]
 ) -> Iterator[tuple[Columns, dict[str, bytes]]]:
     """Raises the errors of `RowSigner.require`, because an import must not call a rejected row unchanged."""
     assert table.values is not None  # noqa: S101  for the type checker
-    signer = signer_of(connection)
+    signer = connection.signer
     values: defaultdict[RowId, dict[str, bytes]] = defaultdict(dict)
     for value in read_rows_by_keys(connection, table.values.table, keys):
         values[table.row_id(value._mapping)][value.field] = value.envelope
@@ -127,7 +127,7 @@ class ImportRepository(Repository):
         with index_scan_transaction(self._database) as connection:
             grants = list(read_rows_by_keys(connection, t.unit_credential, units))
             for row in grants:
-                signer_of(connection).require(UNIT_GRANTS, row._mapping)
+                connection.signer.require(UNIT_GRANTS, row._mapping)
             return StoreRows(
                 read_applications(connection, imported.application_names()),
                 read_role_members(connection),
@@ -171,8 +171,8 @@ class ImportRepository(Repository):
         """
         replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty(), {})
         with self._database.transaction() as connection:
-            signer_of(connection).require_keyring()
-            signer_of(connection).skip_unseen()
+            connection.signer.require_keyring()
+            connection.signer.skip_unseen()
             lock_and_require_current_key(connection, key_id)
             applications: dict[str, Application] = {}
             for part in (rows, replaced.rows):
@@ -240,7 +240,7 @@ def _replace_data(history: HistoryWriter, replaced: ReplacedRows, key_id: bytes 
     return versions
 
 
-def _replace_roles_and_grants(connection: Connection, replaced: ReplacedRows) -> None:
+def _replace_roles_and_grants(connection: SigningConnection, replaced: ReplacedRows) -> None:
     for role, members in replaced.rows.roles.items():
         if write_role_members(connection, role, members) != replaced.before.roles[role]:
             raise _changed_meanwhile(f"role {role}")
@@ -269,12 +269,12 @@ def _require_applications_unchanged(
         )
 
 
-def _insert_signed(connection: Connection, table: SignedTable, rows: list[dict[str, Any]]) -> None:
-    insert_rows(connection, table.table, [signer_of(connection).sign(table, row) for row in rows])
+def _insert_signed(connection: SigningConnection, table: SignedTable, rows: list[dict[str, Any]]) -> None:
+    insert_rows(connection, table.table, [connection.signer.sign(table, row) for row in rows])
 
 
 def _insert_configs(history: HistoryWriter, configs: Sequence[ConfigRecord], key_id: bytes | None, now: datetime) -> None:
-    connection, sign = history.connection, signer_of(history.connection).sign
+    connection, sign = history.connection, history.connection.signer.sign
     versions = history.record("config", [EntryChange(c.name, "create", fields=sorted(c.envelopes)) for c in configs])
     rows = [
         sign(CONFIGS, {"application": c.application, "name": c.name, "version": version, "updated_at": now}, None, c.envelopes)
@@ -290,7 +290,7 @@ def _insert_configs(history: HistoryWriter, configs: Sequence[ConfigRecord], key
 
 
 def _insert_mappings(history: HistoryWriter, mappings: Sequence[EncryptedMapping], key_id: bytes | None, now: datetime) -> None:
-    connection, sign, application = history.connection, signer_of(history.connection).sign, history.application.name
+    connection, sign, application = history.connection, history.connection.signer.sign, history.application.name
     exclusive = requires_unique_external_ids(history.application.type)
     versions = history.record("mapping", [EntryChange(m.mapping.principal, "create", fields=sorted(m.envelopes)) for m in mappings])
     rows = [

@@ -25,7 +25,7 @@ from ssod.core.ha.takeover import (
 from ssod.db import schema as t
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
-from ssod.db.environment import make_master, read_environment, read_servers
+from ssod.db.environment import lock_and_read_environment, make_master, read_environment, read_servers
 from ssod.db.expiry import read_expiry_time
 from ssod.db.records import Environment
 
@@ -113,7 +113,7 @@ class TakeoverRepository(Repository):
         confirmed its mastership again, or the master or the secret has changed. The confirmations of an unfit master do not count.
         """
         with self._database.transaction() as connection:
-            actual = read_environment(connection, lock=True)
+            actual = lock_and_read_environment(connection)
             now = read_database_clock(connection)
             current = (actual.master, actual.epoch, _current_key_id_hex(actual), actual.holder.id)
             if current != (expected.master, expected.epoch, expected.key_id, expected.holder.id):
@@ -148,7 +148,7 @@ class TakeoverRepository(Repository):
         same reason, replace it.
         """
         with self._database.transaction() as connection:
-            read_environment(connection, lock=True)  # a takeover locks this too, so the two run one after the other
+            lock_and_read_environment(connection)  # a takeover locks this too, so the two run one after the other
             now = read_database_clock(connection)
             pause = Pause(reason, by, now, now + seconds if seconds is not None else None)
             _put_takeover_pause(connection, pause)
@@ -157,7 +157,7 @@ class TakeoverRepository(Repository):
     def resume(self, reason: str | None) -> tuple[Pause, ...]:
         """End the pause with this reason, or all pauses if it is None. Returns the pauses that were still active."""
         with self._database.transaction() as connection:
-            read_environment(connection, lock=True)
+            lock_and_read_environment(connection)
             now = read_database_clock(connection)
             ended = tuple(
                 each for each in active_takeover_pauses(_read_takeover_pauses(connection), now) if reason in {None, each.reason}

@@ -15,7 +15,7 @@ from ssod.db.environment import master_transaction, read_servers, save_backup_re
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.db.revocations import revoke_certificates, sign_revocations
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, delete_master_key_rows
 
@@ -66,15 +66,15 @@ def _restore_master_key_rows(
         connection.execute(update(t.environment).values(current_key_id=current))
 
 
-def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
+def _is_key_in_use(connection: SigningConnection, key_id: bytes) -> bool:
     columns: list[ColumnElement[bytes]] = [table.c.key_id for table, _ in ENCRYPTED_VALUE_TABLES.values()]
     columns.append(t.old_version.c.key_id)
-    if signer_of(connection).is_checked:
+    if connection.signer.is_checked:
         columns += [table.signing_key_id for table in SIGNED_TABLES.values()]
     return any(connection.scalar(select(exists().where(each == key_id))) for each in columns)
 
 
-def _replay_revocations(connection: Connection, environment: Environment, plan: RollbackRepairPlan) -> None:
+def _replay_revocations(connection: SigningConnection, environment: Environment, plan: RollbackRepairPlan) -> None:
     for each in read_ledger(connection, environment).ledger.revocations:
         if cancel_revocation_record(each) in plan.records:
             connection.execute(
@@ -89,7 +89,9 @@ def _replay_revocations(connection: Connection, environment: Environment, plan: 
         sign_revocations(connection, _CERTIFICATE_COLUMNS.key == each.key)
 
 
-def _replay_server_removals(connection: Connection, environment: Environment, plan: RollbackRepairPlan, now: datetime) -> None:
+def _replay_server_removals(
+    connection: SigningConnection, environment: Environment, plan: RollbackRepairPlan, now: datetime
+) -> None:
     for each in read_servers(connection):
         if (
             each.enrolled_at

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, case, delete, func, select, tuple_
+from sqlalchemy import bindparam, case, delete, func, select, tuple_
 
 from ssod.core.ha.state import Mastership
 from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits, change_records_expire_before, limits_for, oldest_kept_version
@@ -16,6 +16,7 @@ from ssod.db.environment import lock_environment
 from ssod.db.expiry import read_expiry_time
 from ssod.db.history import delete_old_versions, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
+from ssod.db.signing.connection import SigningConnection
 from ssod.errors import DatabaseUnavailable
 from ssod.history.repository import Entry, read_old_definition
 from ssod.node.context import ServiceBase, ServiceContext
@@ -66,7 +67,7 @@ _DELETE_RECORDS = (
 )
 
 
-def _read_limits(connection: Connection, names: set[str]) -> Iterator[tuple[str, HistoryLimits]]:
+def _read_limits(connection: SigningConnection, names: set[str]) -> Iterator[tuple[str, HistoryLimits]]:
     """Leaves out an application whose row is rejected, because its real limits are unknown. A deleted one keeps its limits."""
     applications = read_applications_for_policy(connection, names)
     yield from ((each.name, each.history) for each in applications if each.rejected is None)

@@ -29,7 +29,7 @@ from ssod.db.environment import lock_environment
 from ssod.db.history import FIELD_SEPARATOR, HistoryWriter, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, UnitCredential
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.errors import Rejected, VersionConflict
 
 _H, _OLD = t.history.c, t.old_version.c
@@ -58,9 +58,9 @@ def record_from_row(row: Any) -> ChangeRecord:
     return ChangeRecord._make((*row[: len(ChangeRecord._fields) - 1], tuple(filter(None, row.fields.split(FIELD_SEPARATOR)))))
 
 
-def open_version(connection: Connection, entry: Entry, version: int, envelope: bytes | None) -> VersionContent | None:
+def open_version(connection: SigningConnection, entry: Entry, version: int, envelope: bytes | None) -> VersionContent | None:
     """None if the version is unreadable. A pruned secret may be stolen, so a version under it could be forged."""
-    signer = signer_of(connection)
+    signer = connection.signer
     if envelope is None or signer.keyring is None or envelope[1:ENVELOPE_HEADER_BYTES] not in signer.state.signing_key_ids():
         return None
     try:
@@ -69,12 +69,12 @@ def open_version(connection: Connection, entry: Entry, version: int, envelope: b
         return None
 
 
-def read_old_version(connection: Connection, entry: Entry, version: int) -> VersionContent | None:
+def read_old_version(connection: SigningConnection, entry: Entry, version: int) -> VersionContent | None:
     envelope = connection.scalar(select(_OLD.envelope).where(entry.in_table(t.old_version), _OLD.version == version))
     return open_version(connection, entry, version, envelope)
 
 
-def read_old_definition(connection: Connection, name: str, version: int) -> OldDefinition | None:
+def read_old_definition(connection: SigningConnection, name: str, version: int) -> OldDefinition | None:
     content = read_old_version(connection, Entry(name, "application", name), version)
     if content is None:
         return None
@@ -95,7 +95,7 @@ class HistoryRepository(Repository):
         with self._database.repeatable_read() as connection:  # otherwise, a write between these statements would look like a gap
             current = _read_current_version(connection, entry)
             newest = max(current or 0, *read_newest_versions(connection, entry.application, entry.kind, [entry.name])[entry.name])
-            key_ids = signer_of(connection).state.signing_key_ids()
+            key_ids = connection.signer.state.signing_key_ids()
             stored = connection.execute(select(_OLD.version, _OLD.key_id).where(entry.in_table(t.old_version)))
             is_readable = {version: key_id in key_ids for version, key_id in stored}
             oldest = max(
@@ -176,7 +176,7 @@ class HistoryRepository(Repository):
 
 
 def _read_all_versions(
-    connection: Connection, application: Application, entry: Entry
+    connection: SigningConnection, application: Application, entry: Entry
 ) -> Iterator[tuple[int, VersionContent | None]]:
     """One at a time, because each may be large."""
     for number in connection.scalars(select(_OLD.version).where(entry.in_table(t.old_version))).all():

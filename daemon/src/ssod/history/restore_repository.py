@@ -34,6 +34,7 @@ from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_en
 from ssod.db.history import HistoryWriter, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, ConfigRecord, Mapping, MappingChange
+from ssod.db.signing.connection import SigningConnection
 from ssod.errors import VersionConflict
 from ssod.history.repository import Entry, OldDefinition, open_version, read_old_definition, record_from_row
 from ssod.mappings.repository import read_account_owners, write_mappings
@@ -182,7 +183,7 @@ def _read_sizes(connection: Connection, application: str, kind: EntryKind, versi
 
 
 def _plan_steps(
-    connection: Connection, application: Application, kind: EntryKind, targets: Sequence[Target], destination: Destination
+    connection: SigningConnection, application: Application, kind: EntryKind, targets: Sequence[Target], destination: Destination
 ) -> list[Step]:
     wanted = {each.name: each.version for each in targets}
     sizes = _read_sizes(connection, application.name, kind, wanted)

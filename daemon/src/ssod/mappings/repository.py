@@ -19,7 +19,8 @@ from ssod.db.environment import lock_environment
 from ssod.db.history import EntryChange, HistoryWriter, write_action
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, EncryptedMapping, Mapping, MappingChange
-from ssod.db.signing.signer import RowSigner, signer_of
+from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
 
@@ -75,10 +76,10 @@ def _sealed_mappings_from_rows(
 
 
 def _read_for_change(
-    connection: Connection, application: str, principals: Collection[str]
+    connection: SigningConnection, application: str, principals: Collection[str]
 ) -> dict[str, tuple[Columns, EncryptedMapping]]:
     """A rejected mapping is disabled, and has no account and no credentials. So a change cannot take over what was forged."""
-    signer = signer_of(connection)
+    signer = connection.signer
     if len(principals) > MAX_ANNOUNCED_CHANGES:
         signer.skip_unseen()
     rows = connection.execute(_select_mappings_with_values(connection, application, principals))
@@ -123,7 +124,7 @@ def write_mappings(history: HistoryWriter, changes: Sequence[MappingChange], now
     for (mapping, envelopes, *_), version in zip(changes, versions, strict=True):
         old, kept = stored.get(mapping.principal, (None, EncryptedMapping(mapping, {})))
         row = mapping_to_row(application, mapping, version, now, exclusive=exclusive)
-        rows.append(signer_of(connection).sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
+        rows.append(connection.signer.sign(MAPPINGS, row, old, kept.envelopes if envelopes is None else envelopes))
         if old is not None and (envelopes is not None or kept.mapping.rejected):
             replaced.append(mapping.principal)
     _upsert_rows(connection, application, rows, stored)

@@ -7,6 +7,7 @@ from ssod.core.crypto.old_version import VersionContent, old_version_place, open
 from ssod.db import schema as t
 from ssod.db.environment import read_environment
 from ssod.db.ledger import read_ledger
+from ssod.db.signing.connection import SigningConnection
 from ssod.errors import Rejected
 from ssod.rotation.old_versions import OldVersionKey, count_old_versions
 from ssod.schemas.recovery import OldVersionReport
@@ -14,7 +15,7 @@ from ssod.schemas.recovery import OldVersionReport
 _OLD = t.old_version.c
 
 
-def keyring_for_old_versions(connection: Connection, keyring: Keyring) -> Keyring:
+def keyring_for_old_versions(connection: SigningConnection, keyring: Keyring) -> Keyring:
     """A backup may have a secret that the database has pruned. It may be stolen, so a version under it could be forged."""
     environment = read_environment(connection)
     pruned = read_ledger(connection, environment).ledger.pruned_key_ids
@@ -30,7 +31,7 @@ def decrypt_old_version(connection: Connection, keyring: Keyring, key: OldVersio
         return None
 
 
-def check_old_versions(connection: Connection, keyring: Keyring, sample: int) -> OldVersionReport:
+def check_old_versions(connection: SigningConnection, keyring: Keyring, sample: int) -> OldVersionReport:
     """Decrypt up to `sample` random versions of each application for each secret. Read one at a time, because each may be large."""
     keyring = keyring_for_old_versions(connection, keyring)
     stored = connection.execute(select(func.count()).select_from(t.old_version)).scalar_one()

@@ -13,6 +13,7 @@ from ssod.core.crypto.old_version import VersionContent, old_version_place, seal
 from ssod.db import schema as t
 from ssod.db.bulk import insert_rows
 from ssod.db.history import read_next_history_time
+from ssod.db.signing.connection import SigningConnection
 from ssod.recovery.old_versions import decrypt_old_version, keyring_for_old_versions
 from ssod.rotation.old_versions import OldVersionKey
 
@@ -21,7 +22,7 @@ _H, _OLD = t.history.c, t.old_version.c
 _MappingId = tuple[str, str]
 
 
-def rename_in_history(connection: Connection, keyring: Keyring, renamed: Mapping[str, str]) -> None:
+def rename_in_history(connection: SigningConnection, keyring: Keyring, renamed: Mapping[str, str]) -> None:
     """Call this before the mappings themselves get their new names."""
     if renamed:
         keyring = keyring_for_old_versions(connection, keyring)
@@ -49,7 +50,7 @@ def _rename_in_definitions(connection: Connection, keyring: Keyring, renamed: Ma
         connection.execute(update(t.old_version).filter_by(**key._asdict()).values(_seal(keyring, key, content)))
 
 
-def _move_mapping_histories(connection: Connection, keyring: Keyring, renamed: Mapping[str, str]) -> None:
+def _move_mapping_histories(connection: SigningConnection, keyring: Keyring, renamed: Mapping[str, str]) -> None:
     """If several principals get one name, only one history stays: that of the mapping that exists, or else the longest. A deleted
     mapping whose name goes to another principal loses its history.
     """

@@ -14,11 +14,11 @@ from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment
+from ssod.db.environment import lock_and_read_environment, read_environment
 from ssod.db.records import Environment
 from ssod.db.refill import epoch_after_restore
 from ssod.db.revocations import revoke_certificates
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
 from ssod.db.snapshot_notes import put_mark
 from ssod.errors import RestoreRefused
@@ -109,8 +109,8 @@ class RecoveryRepository(Repository):
         RestoreRefused.
         """
         with self._database.transaction() as connection:
-            signer_of(connection).use_keyring(keyring)
-            environment = read_environment(connection, lock=True)
+            connection.signer.use_keyring(keyring)
+            environment = lock_and_read_environment(connection)
             epoch = epoch_after_restore(environment.epoch, keyring.epoch)
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
             for server in servers:
@@ -126,10 +126,10 @@ class RecoveryRepository(Repository):
             )
 
 
-def _rename_role_members(connection: Connection, renamed: Mapping[str, str]) -> None:
+def _rename_role_members(connection: SigningConnection, renamed: Mapping[str, str]) -> None:
     before = connection.execute(select(t.role_member)).mappings().all()
     rows = [
-        signer_of(connection).carry_over(ROLE_MEMBERS, row, {**row, "principal": renamed.get(row["principal"], row["principal"])})
+        connection.signer.carry_over(ROLE_MEMBERS, row, {**row, "principal": renamed.get(row["principal"], row["principal"])})
         for row in before
     ]
     # If two members get the same name, keep the one that is signed.
@@ -139,7 +139,7 @@ def _rename_role_members(connection: Connection, renamed: Mapping[str, str]) -> 
         connection.execute(insert(t.role_member), list(after.values()))
 
 
-def _rename_application_principals(connection: Connection, renamed: Mapping[str, str]) -> None:
+def _rename_application_principals(connection: SigningConnection, renamed: Mapping[str, str]) -> None:
     def named_anew(principals: Sequence[str]) -> list[str]:
         return list(dict.fromkeys(renamed.get(principal, principal) for principal in principals))
 
@@ -147,12 +147,12 @@ def _rename_application_principals(connection: Connection, renamed: Mapping[str,
         administrators, users = named_anew(row.administrators), named_anew(row.users)
         if (administrators, users) != (row.administrators, row.users):
             new = row._asdict() | {"administrators": administrators, "users": users, "version": row.version + 1}
-            signed = signer_of(connection).carry_over(APPLICATIONS, row._mapping, new)
+            signed = connection.signer.carry_over(APPLICATIONS, row._mapping, new)
             connection.execute(update(t.application).where(t.application.c.name == row.name).values(signed))
 
 
 def _rename_mapping_principals(
-    connection: Connection, renamed: Mapping[str, str], key_id: bytes | None, reseal: ReEncryptForNewPlace
+    connection: SigningConnection, renamed: Mapping[str, str], key_id: bytes | None, reseal: ReEncryptForNewPlace
 ) -> int:
     """Give the principals their new names. A value can be decrypted only for its principal's name, so encrypt it again."""
     m, v = t.mapping, t.mapping_value
@@ -168,7 +168,7 @@ def _rename_mapping_principals(
     moved_values = [_re_encrypt_for_new_principal(row, renamed, key_id, reseal) for row in values]
     before, after = _envelopes_by_owner(values), _envelopes_by_owner(moved_values)
     signed = [
-        signer_of(connection).carry_over(MAPPINGS, old, new, (before[MAPPINGS.row_id(old)], after[MAPPINGS.row_id(new)]))
+        connection.signer.carry_over(MAPPINGS, old, new, (before[MAPPINGS.row_id(old)], after[MAPPINGS.row_id(new)]))
         for old, new in zip(mappings, moved, strict=True)
     ]
     connection.execute(insert(m), signed)

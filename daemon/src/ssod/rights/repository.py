@@ -4,18 +4,18 @@ from collections.abc import Collection, Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from sqlalchemy import Connection, delete, select, update
+from sqlalchemy import delete, select, update
 
 from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.core.rights import RowId, Signature
 from ssod.db.applications import without_withdrawn_rights
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment
+from ssod.db.environment import lock_and_read_environment
 from ssod.db.pagination import Key, KeyedRow, index_scan_transaction, read_rows_after_key, read_rows_by_keys
 from ssod.db.signing import tables
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import InspectedRow, NewSignature, inspect_rows, key_of, read_row_with_values, store_signatures
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
 
 # A page ends when its encrypted values have more than this size (bytes).
@@ -34,7 +34,7 @@ def _signed_only(table: SignedTable, rows: Sequence[KeyedRow]) -> list[KeyedRow]
     return [(key, row) for key, row in rows if table is not tables.REVOCATIONS or row.revoked_at is not None]
 
 
-def _inspect_small_table(connection: Connection, table: SignedTable) -> Iterator[InspectedRow]:
+def _inspect_small_table(connection: SigningConnection, table: SignedTable) -> Iterator[InspectedRow]:
     return inspect_rows(connection, table, _signed_only(table, [((), row) for row in connection.execute(select(table.table))]))
 
 
@@ -60,7 +60,7 @@ class RightsRepository(Repository):
         with self._database.read_only_connection() as connection:
             for table in tables.SMALL_TABLES:
                 for row, _, verdict in _inspect_small_table(connection, table):
-                    signer_of(connection).report(table, row, verdict)
+                    connection.signer.report(table, row, verdict)
                     rejected.discard(table.row_id(row))
         self._database.rights.clear_rejections(rejected)
 
@@ -71,7 +71,7 @@ class RightsRepository(Repository):
                 if (table := SIGNED_TABLES[row.table]).values is None:
                     continue
                 if found := read_row_with_values(connection, table, row.key):
-                    signer_of(connection).check(table, *found)
+                    connection.signer.check(table, *found)
                 else:
                     self._database.rights.clear_rejections([row])
 
@@ -81,7 +81,7 @@ class RightsRepository(Repository):
         with index_scan_transaction(self._database) as connection:
             rows = read_rows_after_key(connection, table.table, table.key_columns, after, limit)
             for each in inspect_rows(connection, table, _signed_only(table, rows)):
-                if signer_of(connection).report(table, each.row, each.verdict).cause is not None:
+                if connection.signer.report(table, each.row, each.verdict).cause is not None:
                     failed.append(each)
                 checked, size = checked + 1, size + sum(map(len, each.values.values()))
                 if size > MAX_PAGE_BYTES:
@@ -93,7 +93,7 @@ class RightsRepository(Repository):
         state = self._database.rights
         read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.name, key) for key in keys)}
         with index_scan_transaction(self._database) as connection:
-            signer = signer_of(connection)
+            signer = connection.signer
             for row in read_rows_by_keys(connection, table.table, keys):
                 del missing[row_id := table.row_id(row._mapping)]
                 if (signature := signer.inspect(table, row._mapping).signature) is not None:
@@ -107,8 +107,8 @@ class RightsRepository(Repository):
         those that a server has written since.
         """
         with index_scan_transaction(self._database) as connection:
-            read_environment(connection, lock=True)  # servers lock this to write, so none does until this ends
-            signer = signer_of(connection)
+            lock_and_read_environment(connection)  # servers lock this to write, so none does until this ends
+            signer = connection.signer
             signer.skip_unseen()
             if table.values is None:
                 stored = connection.execute(select(table.table)).all()
@@ -125,7 +125,7 @@ class RightsRepository(Repository):
         """Remove the withdrawn rights from the rows of a restored database. Returns these rights."""
         repaired = {}
         with self._database.transaction() as connection:
-            read_environment(connection, lock=True)
+            lock_and_read_environment(connection)
             if not dry_run:
                 _renew_remembered_signatures(connection)
             for table in (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.UNIT_GRANTS):
@@ -143,9 +143,9 @@ class RightsRepository(Repository):
         return sorted(frozenset().union(*repaired.values()))
 
 
-def _renew_remembered_signatures(connection: Connection) -> None:
+def _renew_remembered_signatures(connection: SigningConnection) -> None:
     """If the database is from before a prune, this server knows some rows only from its memory. Sign them before it restarts."""
-    signer = signer_of(connection)
+    signer = connection.signer
     key_ids = signer.state.signing_key_ids()
     for table in tables.SMALL_TABLES:
         known = [row for row, _, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
@@ -155,9 +155,9 @@ def _renew_remembered_signatures(connection: Connection) -> None:
             announce_changes(connection, *(_change_of(table, row) for row in rows))
 
 
-def _replace_or_delete(connection: Connection, table: SignedTable, row: Columns, new: Columns | None) -> None:
+def _replace_or_delete(connection: SigningConnection, table: SignedTable, row: Columns, new: Columns | None) -> None:
     if new is not None:
-        connection.execute(update(table.table).filter_by(**key_of(table, row)).values(signer_of(connection).sign(table, new)))
+        connection.execute(update(table.table).filter_by(**key_of(table, row)).values(connection.signer.sign(table, new)))
     else:
         connection.execute(delete(table.table).filter_by(**key_of(table, row)))
     announce_changes(connection, _change_of(table, row))

@@ -8,7 +8,7 @@ from sqlalchemy import Select, select, tuple_
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.crypto.signature import signature_place
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment, require_master_of_epoch
+from ssod.db.environment import lock_and_read_environment, require_master_of_epoch
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import SIGNED_TABLES, SMALL_TABLES, Columns, SignedTable
@@ -45,7 +45,7 @@ class SignatureRepository(Repository):
             if rows:
                 signatures = _re_encrypted(table, rows, keyring, random)
                 with index_scan_transaction(self._database) as connection:
-                    require_master_of_epoch(read_environment(connection, share=True), *master)
+                    require_master_of_epoch(lock_and_read_environment(connection, share=True), *master)
                     store_signatures(connection, table, signatures)
             if len(rows) == limit:
                 application, owner = table.row_id(rows[-1]).key
@@ -54,14 +54,14 @@ class SignatureRepository(Repository):
 
     def _re_encrypt_small_tables(self, keyring: Keyring, random: RandomBytesSource, master: tuple[str, int]) -> None:
         with self._database.transaction() as connection:
-            read_environment(connection, lock=True)  # wait for writers that have signed with the earlier secret
+            lock_and_read_environment(connection)  # wait for writers that have signed with the earlier secret
         for table in SMALL_TABLES:
             with self._database.read_only_connection() as connection:
                 rows = connection.execute(_select_old_signatures(table, keyring.current.id)).mappings().all()
             for start in range(0, len(rows), SMALL_TABLE_BATCH_ROWS):
                 signatures = _re_encrypted(table, rows[start : start + SMALL_TABLE_BATCH_ROWS], keyring, random)
                 with index_scan_transaction(self._database) as connection:
-                    require_master_of_epoch(read_environment(connection, lock=True), *master)
+                    require_master_of_epoch(lock_and_read_environment(connection), *master)
                     store_signatures(connection, table, signatures)
 
 

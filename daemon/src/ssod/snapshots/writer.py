@@ -24,6 +24,7 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import read_environment
 from ssod.db.schema_version import read_stored_schema_version
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.snapshot_notes import read_notes
 from ssod.errors import SnapshotFailed
 from ssod.schemas.base import format_timestamp
@@ -145,7 +146,7 @@ def _verify(file: IO[bytes], identity: object) -> None:
         ) from None
 
 
-def _check_database(connection: Connection, keyring: Keyring) -> bytes:
+def _check_database(connection: SigningConnection, keyring: Keyring) -> bytes:
     """Returns the id of the current secret. Raises SnapshotFailed if the snapshot would be incomplete."""
     version = read_stored_schema_version(connection)
     if version.revision != t.REVISION:

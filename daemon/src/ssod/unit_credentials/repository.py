@@ -9,10 +9,10 @@ from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment
+from ssod.db.environment import lock_and_read_environment
 from ssod.db.records import UnitCredential
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.signer import signer_of
 from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
@@ -51,9 +51,9 @@ def grant_from_row(row: Any) -> UnitCredential:
     return UnitCredential(row.unit, row.credential, row.application, row.config, row.field)
 
 
-def valid_grants(connection: Connection, rows: Iterable[Any]) -> list[UnitCredential]:
+def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[UnitCredential]:
     """The grants that count. Raises NoKeyring if this server cannot check one."""
-    signer = signer_of(connection)
+    signer = connection.signer
     verdicts = [(row, signer.check(UNIT_GRANTS, row._mapping)) for row in rows]
     if any(verdict.cause == "unchecked" for _, verdict in verdicts):
         raise signer.state.missing_secret_error()
@@ -66,10 +66,10 @@ def lock_grant_row(connection: Connection, grant: UnitCredential) -> Any:
     return connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
 
 
-def write_grant(connection: Connection, grant: UnitCredential, row: Any) -> None:
+def write_grant(connection: SigningConnection, grant: UnitCredential, row: Any) -> None:
     """`row` is the result of `lock_grant_row`."""
     condition = _unit_grant_condition(grant.unit, grant.credential)
-    signed = signer_of(connection).sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
+    signed = connection.signer.sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
     connection.execute((insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)).values(signed))
     announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
 
@@ -95,7 +95,7 @@ class UnitCredentialRepository(Repository):
     def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
         with self._database.transaction() as connection:
-            read_environment(connection, lock=True)  # let requests run one after the other, to find conflicts
+            lock_and_read_environment(connection)  # let requests run one after the other, to find conflicts
             _reject_conflicting_grant(connection, grant)
             row = lock_grant_row(connection, grant)
             changed = row is None or valid_grants(connection, [row]) != [grant]

@@ -8,7 +8,7 @@ from sqlalchemy import Connection, bindparam, select, update
 from ssod.core.rights import Verdict
 from ssod.db.bulk import delete_and_return
 from ssod.db.pagination import Key, KeyedRow, attach_field_values
-from ssod.db.signing.signer import signer_of
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SERVERS, SSO_SWITCH, Columns, Envelopes, SignedTable
 
 
@@ -38,9 +38,9 @@ def read_row_with_values(connection: Connection, table: SignedTable, key: Key) -
     return (rows[0]._mapping, {row.field: row.envelope for row in rows if row.field is not None}) if rows else None
 
 
-def inspect_rows(connection: Connection, table: SignedTable, rows: Sequence[KeyedRow]) -> Iterator[InspectedRow]:
+def inspect_rows(connection: SigningConnection, table: SignedTable, rows: Sequence[KeyedRow]) -> Iterator[InspectedRow]:
     """Judge rows that follow each other in their table, together with their values. Values are read when they are needed."""
-    signer = signer_of(connection)
+    signer = connection.signer
     signer.skip_unseen()
     if table.values is None:
         yield from (InspectedRow(row._mapping, {}, signer.inspect(table, row._mapping)) for _, row in rows)
@@ -87,16 +87,16 @@ def _bulk_update_sql(table: SignedTable) -> str:
     )
 
 
-def sign_rows_as_they_are(connection: Connection, table: SignedTable, rows: Sequence[Columns]) -> None:
+def sign_rows_as_they_are(connection: SigningConnection, table: SignedTable, rows: Sequence[Columns]) -> None:
     """Use this only for rows that this transaction has written, and for those from before the first secret."""
-    signer = signer_of(connection)
+    signer = connection.signer
     if signer.keyring is not None:
         store_signatures(connection, table, [NewSignature(row, signer.sign(table, row)["signature"]) for row in rows])
 
 
-def delete_signed_rows(connection: Connection, table: SignedTable, *conditions: Any) -> int:
+def delete_signed_rows(connection: SigningConnection, table: SignedTable, *conditions: Any) -> int:
     """Delete rows, and withdraw their rights. Returns their number."""
     rows = delete_and_return(connection, list(table.table.columns), *conditions)
     for row in rows:
-        signer_of(connection).delete(table, row._mapping)
+        connection.signer.delete(table, row._mapping)
     return len(rows)

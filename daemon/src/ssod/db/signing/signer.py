@@ -4,8 +4,6 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
-from sqlalchemy import Connection
-
 from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES, is_envelope
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
@@ -24,7 +22,6 @@ from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import Columns, Envelopes, SignedTable
 from ssod.errors import Rejected, SsodError
 
-_SIGNER_INFO_KEY = "ssod signer"
 _TRUSTED = Verdict()
 _NO_VALUES: Envelopes = {}
 
@@ -44,9 +41,6 @@ class RowSigner:
         self._only_if_seen = False
         self._own_keyring: Keyring | None = None
         self.is_checked = state.is_checked
-
-    def attach(self, connection: Connection) -> None:
-        connection.info[_SIGNER_INFO_KEY] = self
 
     def use_keyring(self, keyring: Keyring | None) -> None:
         """Use a keyring that the server does not have yet."""
@@ -210,11 +204,6 @@ class RowSigner:
         """Call this if nobody knows whether the transaction has succeeded. A second attempt would find nothing to withdraw."""
         if active := {right: each for right, each in self._new_withdrawals.items() if each.is_active}:
             self.state.withdraw(self.state.host.environment_id, active)
-
-
-def signer_of(connection: Connection) -> RowSigner:
-    signer: RowSigner = connection.info[_SIGNER_INFO_KEY]
-    return signer
 
 
 def _hash_values(keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes) -> frozenset[bytes]:
