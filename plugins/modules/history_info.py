@@ -108,6 +108,10 @@ changes:
       description: The names of what has changed.
       type: list
       elements: str
+    removed:
+      description: Those of the fields that have no value any more. Servers of release 0.2.0 do not return it.
+      type: list
+      elements: str
 versions:
   description: The versions of the entry, newest first.
   returned: success, with O(config) or O(principal), and without O(version)

@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, NOBODY, World
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.configs import DecryptedConfig
+from ssod.db.entry_writer import WriteOptions
 from ssod.errors import Forbidden
 from ssod.schemas.applications import Field
 

@@ -15,10 +15,11 @@ from keys import counting_random, secret
 from sqlalchemy import func, insert, select, text
 from waiting import LIMIT
 
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict

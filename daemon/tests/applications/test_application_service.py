@@ -9,13 +9,13 @@ from typing import TypeVar
 import pytest
 from simulation import ADMIN, NOBODY, Host, World
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.errors import (
     ApplicationDisabled,

@@ -13,10 +13,11 @@ from query_plans import record_plans
 from sqlalchemy import func, select
 
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository, lock_and_read_environment
 from ssod.db.records import (
     ALL_DATA_MARKER,

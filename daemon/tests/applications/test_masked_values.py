@@ -9,9 +9,9 @@ from simulation import ADMIN, Host, World
 from simulation_fixtures import Run
 from timeline import Timeline
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.configs import DecryptedConfig
 from ssod.core.history import UNKNOWN_AUTHOR
+from ssod.db.entry_writer import WriteOptions
 from ssod.errors import ApplicationDisabled, ConfigNotFound, RowNotTrusted, SsoDisabled
 
 VALUES = {"host": "h", "password": "p"}

@@ -10,12 +10,12 @@ from apps import MemoryTransport, create_app
 from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import ConfigRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.common.denial_log import DenialLog
 from ssod.core.access import Caller
 from ssod.db.changes import Change
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import Application
 from ssod.schemas.applications import Field
 

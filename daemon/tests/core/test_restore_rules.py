@@ -12,11 +12,11 @@ from ssod.core.history import (
     ChangeRecord,
     HistoryLimits,
     Version,
-    first_version_since,
     oldest_kept_version,
     split_page,
     summarize_versions,
 )
+from ssod.core.namesakes import ALL_TIMES, select_own_versions
 from ssod.core.restore import (
     GAP_IN_HISTORY,
     Candidate,
@@ -100,7 +100,7 @@ def test_deleted_entry_keeps_its_versions_for_exactly_its_days(deleted_for: int 
 def test_destruction_does_not_make_an_earlier_version_recent() -> None:
     """Otherwise, the administrators of an application would see the versions of an earlier one with the same name."""
     records = [record("create", 1, 0, TIME - 1), record("change", 5, 4, TIME), record("destroy", 1, None)]
-    assert first_version_since(records, TIME, 9) == 4
+    assert select_own_versions(records, ALL_TIMES.since(TIME)) == {4, 5}
 
 
 @pytest.mark.parametrize("later", [record("delete", 1, 1), record("destroy", 1, None)], ids=["deleted", "destroyed"])

@@ -12,10 +12,11 @@ from waiting import LIMIT
 
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, MAX_ANNOUNCED_CHANGES, Change, announce_changes, decode_changes
 from ssod.db.database import Database
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, Certificate, ConfigRecord, Mapping, MappingChange, MasterKeyRecord, UnitCredential
 from ssod.db.servers import ServerRepository

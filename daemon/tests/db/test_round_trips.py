@@ -11,10 +11,11 @@ from databases import create_schema
 from keys import secret
 from postgres import Postgres
 
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.db.servers import ServerRepository

@@ -15,10 +15,11 @@ from keys import secret
 from postgres import Postgres
 from sqlalchemy import text
 
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import is_pending, migrate
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord

@@ -120,7 +120,7 @@ def test_nothing_is_replaced_if_an_entry_has_changed_since_the_comparison(databa
     rows = StoreRows(
         [application], {"sso_auditor": frozenset()}, filled.configs[1:2], filled.mappings[1:2], filled.unit_credentials[:1]
     )
-    replaced = ReplacedRows(rows, store.find_existing(rows), {("m1", "group:2"): ()})
+    replaced = ReplacedRows(rows, store.find_existing(rows))
     with database.transaction() as connection:
         connection.execute(text(statement))
     before = store.find_existing(rows)

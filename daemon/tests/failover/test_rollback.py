@@ -12,10 +12,10 @@ from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
-from ssod.applications.config_repository import WriteOptions
 from ssod.common.ports import LedgerRequest
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord, cancel_revocation_record, sign_ledger_records
 from ssod.core.ha.takeover import PromotionPolicy
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import Certificate
 from ssod.errors import ActivationRefused, DatabaseRolledBack, DatabaseUnavailable, NoKeyring, NotMaster, RevocationNotFound
 from ssod.schemas.applications import Field

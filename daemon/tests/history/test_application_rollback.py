@@ -6,15 +6,16 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 import pytest
-from history_fixtures import FIELDS, OWNER, USER, Scenario, config, define, load, mapping, now, read, roll_back, write
+from history_fixtures import FIELDS, OWNER, USER, Scenario, caller, config, define, load, mapping, now, read, roll_back, write
 from simulation import ADMIN, Host
-from sqlalchemy import update
+from sqlalchemy import delete, update
 
 from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DELETION_START_CURSOR
 from ssod.db import schema as t
-from ssod.db.records import UnitCredential
-from ssod.errors import Forbidden, RollbackRefused
+from ssod.db.records import Mapping, MappingChange, UnitCredential
+from ssod.errors import Forbidden, RollbackRefused, WouldLoseData
 from ssod.history.application_rollback import PAGE_ENTRIES, RollbackPage
+from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingSpec
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
@@ -81,7 +82,7 @@ def test_administrator_of_an_application_rolls_back_its_data_but_not_its_definit
 
 def test_accounts_that_a_load_has_shifted_come_back_across_pages(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _: Host) -> None:
-        count = PAGE_ENTRIES["mapping"] + 2
+        count = PAGE_ENTRIES + 2
         right = {f"user:u{n:04}": f"account{n}" for n in range(count)}
         await load(m1, right, "right")
         time = now()
@@ -210,7 +211,7 @@ def test_value_comes_back_with_its_field_after_a_rollback_without_it(on_servers:
 
 def test_account_stays_with_a_mapping_that_a_later_page_skips(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _: Host) -> None:
-        between = {f"user:m{n:04}": str(n) for n in range(PAGE_ENTRIES["mapping"])}
+        between = {f"user:m{n:04}": str(n) for n in range(PAGE_ENTRIES)}
         await load(m1, between | {"user:a": "A", "user:z": "Z"}, "right")
         time = now()
         await load(m1, between | {"user:a": "B", "user:z": "A"}, "wrong")
@@ -244,5 +245,92 @@ def test_interrupted_deletion_of_a_large_application_is_undone_whole(on_servers:
         repository.delete_batch("people", after_configs)
         assert actions(await roll_back(m1, "people", None)) == dict.fromkeys(right, "undelete")
         assert await accounts(m1) == right
+
+    on_servers(scenario)
+
+
+def test_rollback_removes_later_grants_and_names_those_that_it_cannot_bring_back(on_servers: OnServers) -> None:
+    """`dropped` was made later too, but was then deleted with its field."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        grants = UnitCredentialRepository(m1.database)
+        kept, changed, revoked, later, dropped = (GRANT._replace(unit=f"{name}.service", field="host") for name in "kcrld")
+        for each in (kept, changed, revoked):
+            grants.put(each, dry_run=False)
+        time = now()
+        for each in (later, changed._replace(config="other"), dropped._replace(field="password")):
+            grants.put(each, dry_run=False)
+        grants.delete("store", revoked.unit, revoked.credential, dry_run=False)
+        await define(m1, "store", fields=FIELDS[:1])
+        plan, done = await roll_back(m1, "store", time, dry_run=True), await roll_back(m1, "store", time)
+        assert plan == done
+        assert done.changes[-1] == f"unit l.service no longer gets in/host as {GRANT.credential}"
+        assert [each.split("`")[1] for each in done.problems] == [
+            f"ssoctl unit-credential set store {unit}.service {GRANT.credential} in host" for unit in "cr"
+        ]
+        assert grants.list_grants("store") == [changed._replace(config="other"), kept]
+        for each in (changed, revoked):
+            grants.put(each, dry_run=False)
+        assert await roll_back(m1, "store", time) == ([], [], [], None)
+
+    on_servers(scenario)
+
+
+def test_rollback_names_a_later_grant_that_a_server_has_not_recorded(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        time = now()
+        UnitCredentialRepository(m1.database).put(GRANT, dry_run=False)
+        with m1.database.transaction() as connection:
+            connection.execute(delete(t.history).filter_by(name=GRANT.name))
+        (problem,) = (await roll_back(m1, "store", time)).problems
+        assert f"ssoctl unit-credential delete store {GRANT.unit}" in problem
+
+    on_servers(scenario)
+
+
+def test_forged_record_gives_no_unit_anything(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        grants, time = UnitCredentialRepository(m1.database), now()
+        grants.put(GRANT, dry_run=False)
+        with m1.database.transaction() as connection:
+            connection.execute(update(t.history).filter_by(name=GRANT.name).values(name="evil.service/password", action="delete"))
+        await roll_back(m1, "store", time)
+        assert grants.list_grants("store") == [GRANT]
+
+    on_servers(scenario)
+
+
+def test_rollback_refuses_to_delete_another_application_whose_history_keeps_nothing(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        time = now()
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await define(m1, "store", history={"days": 0})
+        await write(m1, "in", {"password": "the only copy"})
+        with pytest.raises(WouldLoseData, match="another application"):
+            await roll_back(m1, "store", time)
+        assert await read(m1, "in") == (1, {"password": "the only copy"})
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("is_new_mapping", [False, True])
+def test_user_is_one_person_in_every_spelling(on_servers: OnServers, is_new_mapping: bool) -> None:
+    """An import keeps the upper case of a certificate's name."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        stored, user = "certificate:App", caller("certificate:app")
+        await define(m1, "people", users=(stored,))
+        row = Mapping(stored, "first", 0, False, False, 0, None, {})
+        MappingRepository(m1.database).put("people", [MappingChange(row, {})], None, datetime.now(UTC))
+        time = now()
+        if is_new_mapping:
+            await m1.mappings.delete(OWNER, "people", stored, dry_run=False)
+            await m1.mappings.put_own(user, "people", MappingSpec(user.caller.name, "own"), dry_run=False)
+            with pytest.raises(RollbackRefused, match="now has the mapping certificate:app"):
+                await m1.history.undelete(OWNER, mapping(stored), dry_run=False)
+        else:
+            await m1.mappings.put_own(caller("certificate:APP"), "people", MappingSpec(stored, "own"), dry_run=False)
+        assert set(actions(await roll_back(m1, "people", time)).values()) == {"skip"}
+        assert list((await accounts(m1)).values()) == ["own"]
 
     on_servers(scenario)

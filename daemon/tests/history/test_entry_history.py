@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import os
 from collections.abc import Callable
 
+import msgspec
 import pytest
-from history_fixtures import OWNER, USER, Scenario, caller, config, define, expire, load, mapping, read, states, write
+from history_fixtures import FIELDS, OWNER, USER, Scenario, caller, config, define, expire, load, mapping, read, states, write
 from simulation import ADMIN, Host
 from sqlalchemy import delete, insert, select, update
 
 from ssod.applications.plan import ApplicationSpec
+from ssod.core.crypto.old_version import old_version_place, open_old_version, seal_old_version
 from ssod.core.history import UNKNOWN_AUTHOR, split_page
+from ssod.core.namesakes import ALL_TIMES
 from ssod.core.restore import Target
 from ssod.db import schema as t
 from ssod.errors import Forbidden, MappingDisabled, RollbackRefused, VersionConflict, VersionNotFound, WouldLoseData
 from ssod.history.repository import HistoryRepository
 from ssod.history.restore_repository import RestoreRepository
 from ssod.mappings.service import MappingSpec
-from ssod.schemas.applications import ApplicationType
+from ssod.schemas.applications import ApplicationType, Field
 
 OnServers = Callable[[Scenario], None]
 
@@ -110,7 +114,7 @@ def test_only_administrators_read_old_values_and_each_read_is_audited(on_servers
 
 
 def test_new_application_with_an_old_name_does_not_get_the_old_values(on_servers: OnServers) -> None:
-    """Its administrators get none even if somebody edits the times in the history."""
+    """Its administrators get none even if somebody edits the history."""
 
     async def scenario(m1: Host, _: Host) -> None:
         await write(m1, "in", {"password": "of the first team"})
@@ -120,6 +124,7 @@ def test_new_application_with_an_old_name_does_not_get_the_old_values(on_servers
         assert await states(m1, config("in")) == {2: "current"}
         with m1.database.transaction() as connection:
             connection.execute(update(t.history).values(at=t.history.c.at + 10**9))
+            connection.execute(delete(t.history).filter_by(kind="application"))
         with pytest.raises(Forbidden, match="earlier application"):
             await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)
         with pytest.raises(RollbackRefused, match="earlier application"):
@@ -338,6 +343,43 @@ def test_versions_are_listed_on_a_new_connection(on_servers: OnServers) -> None:
         await write(master, "c", {"password": "first"})
         application = await master.authorizer.load_application("store")
         master.database.replace_connections()
-        assert len(HistoryRepository(master.database).list_versions(application, config("c"), 0)) == 1
+        assert len(HistoryRepository(master.database).list_versions(application, config("c"), ALL_TIMES)) == 1
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("is_from_0_2_0", [False, True])
+def test_old_password_stays_masked_after_its_field_has_come_back_unmasked(on_servers: OnServers, is_from_0_2_0: bool) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        await write(m1, "in", {"host": "h", "password": "secret"})
+        await define(m1, "store", fields=FIELDS[:1])
+        await define(m1, "store", fields=(FIELDS[0], Field("password")))
+        if is_from_0_2_0:
+            keyring, place = m1.node.keyring_for_decryption(), old_version_place("store", "config", "in", 1)
+            with m1.database.transaction() as connection:
+                content = open_old_version(
+                    keyring, place, connection.scalars(select(t.old_version.c.envelope).filter_by(name="in")).one()
+                )
+                sealed = seal_old_version(keyring, place, msgspec.structs.replace(content, unmasked=None), os.urandom)
+                connection.execute(update(t.old_version).filter_by(name="in").values(envelope=sealed))
+        old = await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=False)
+        assert (old.properties, old.masked) == ({"host": "h"}, ["password"])
+
+    on_servers(scenario)
+
+
+def test_history_says_which_fields_a_change_has_removed(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        for values in ({"host": "h", "password": "p"}, {"host": "other"}):
+            await write(m1, "in", values)
+            await m1.mappings.put(OWNER, "people", MappingSpec("user:ann", "a", credentials=values), None, dry_run=False)
+        for entry in (config("in"), mapping("user:ann")):
+            await define(m1, entry.application, fields=FIELDS[1:])
+            changes = [each.written for each in (await m1.history.history(OWNER, entry)).versions]
+            assert [(each.fields, each.removed) for each in changes if each] == [
+                (("host",), ("host",)),
+                (("host", "password"), ("password",)),
+                (("host", "password"), ()),
+            ]
 
     on_servers(scenario)

@@ -1,20 +1,26 @@
-"""Seeded sequences of all operations give the same versions and values as a simple model, on SQLite and PostgreSQL."""
+"""Seeded sequences of all operations give the same versions and values as a simple model, on SQLite and PostgreSQL. If teams use
+one name in turn, nobody reads anything of another team.
+"""
 
 from __future__ import annotations
 
 import random
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 import pytest
-from history_fixtures import OWNER, Scenario, config, define, expire, now, read, roll_back, write
+from history_fixtures import OWNER, Scenario, caller, config, define, expire, now, read, roll_back, write
 from simulation import ADMIN, START_TIME, Host
 from sqlalchemy import select
 
+from ssod.common.ports import Call
+from ssod.core.namesakes import END_OF_TIME
 from ssod.db import schema as t
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import BackupRecord
-from ssod.errors import ConfigNotFound, RollbackRefused, VersionConflict, VersionNotFound
+from ssod.errors import ConfigNotFound, Forbidden, NotFound, RollbackRefused, VersionConflict, VersionNotFound
 
 KEPT_VERSIONS, STEPS, NAMES = 4, 120, ("a", "b", "c")
 Values = dict[str, str]
@@ -182,5 +188,107 @@ def test_history_behaves_like_the_model(on_servers: Callable[[Scenario], None], 
             await model.compare()
         assert all(model.done[each] for each in ("write", "delete", "undelete", "rollback", "destroy", "rotate", "pruned secrets"))
         assert not master.node.rights.problems
+
+    on_servers(scenario)
+
+
+@dataclass
+class Team:
+    """`passwords` are the current ones by configuration, and `written` all that it has ever had."""
+
+    name: str
+    passwords: dict[str, str] = field(default_factory=dict)
+    written: set[str] = field(default_factory=set)
+
+    @property
+    def administrator(self) -> Call:
+        return caller(f"user:admin-{self.name}")
+
+    @property
+    def user(self) -> Call:
+        return caller(f"user:user-{self.name}")
+
+
+class NamesakeModel:
+    """`owner` has the name `store` now. Each checkpoint has a time, the team that had the name then, and its passwords."""
+
+    def __init__(self, host: Host, seed: int) -> None:
+        self.host, self.chance = host, random.Random(seed)  # noqa: S311  seeded
+        self.teams: list[Team] = []
+        self.owner: Team | None = None
+        self.checkpoints: list[tuple[int, Team, dict[str, str]]] = []
+        self.done: Counter[str] = Counter()
+
+    async def delete_application(self) -> None:
+        if await self.host.applications.find("store"):
+            await self.host.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        self.owner = None
+
+    async def reuse_name(self) -> None:
+        await self.delete_application()
+        self.owner = team = Team(str(len(self.teams)))
+        self.teams.append(team)
+        members = {"administrators": (team.administrator.caller.name,), "users": (team.user.caller.name,)}
+        await define(self.host, "store", history={"versions": 100}, **members)
+
+    async def write(self) -> None:
+        if (team := self.owner) is not None:
+            name = self.chance.choice([*NAMES[:2], f"only-{team.name}"])
+            team.passwords[name] = password = f"{team.name}/{len(team.written)}"
+            team.written.add(password)
+            await self.host.config_writer.put(
+                team.administrator, "store", name, {"password": password}, WriteOptions(), dry_run=False
+            )
+            self.checkpoints.append((now(), team, dict(team.passwords)))
+
+    async def roll_back(self) -> None:
+        time, team, passwords = self.chance.choice(self.checkpoints)
+        if self.owner is not None and self.owner is not team:
+            for after, dry_run in ((None, False), ("after ", False), ("after ", True)):
+                with pytest.raises(Forbidden):
+                    await self.host.application_rollback.run_page(self.owner.administrator, "store", time, after, dry_run=dry_run)
+            self.done["rollback over another team"] += 1
+        page = await self.host.application_rollback.run_page(ADMIN, "store", time, None, dry_run=False)
+        while page.next is not None:
+            for each in self.teams:
+                assert await self.readable(each.user) | await self.readable(each.administrator) <= each.written
+            page = await self.host.application_rollback.run_page(ADMIN, "store", time, page.next, dry_run=False)
+        self.owner, team.passwords = team, dict(passwords)
+
+    async def readable(self, call: Call) -> set[str]:
+        """All passwords that this caller gets, from current versions and from old ones."""
+        found = set()
+        for name in [*NAMES[:2], *(f"only-{each.name}" for each in self.teams)]:
+            with suppress(Forbidden, NotFound):
+                found.add((await self.host.configs.get(call, "store", name, reveal=True)).properties["password"])
+            with suppress(Forbidden, NotFound):
+                versions = (await self.host.history.history(call, config(name))).versions
+                authors = {each.written.caller for each in versions if each.written}
+                assert authors <= {call.caller.name, ADMIN.caller.name}
+                for each in versions:
+                    old = await self.host.history.get_config_version(call, "store", name, each.number, reveal=True)
+                    found.add(old.properties["password"])
+        return found
+
+    async def compare(self) -> None:
+        for team in self.teams:
+            is_owner = team is self.owner
+            assert await self.readable(team.user) == (set(team.passwords.values()) if is_owner else set())
+            assert await self.readable(team.administrator) == (team.written if is_owner else set())
+        if (team := self.owner) is not None:
+            changes = await self.host.history.changes(team.administrator, "store", 0, END_OF_TIME, 1000)
+            names = {each.name for each in changes} | set(await self.host.history.deleted_config_names(team.administrator, "store"))
+            assert names <= {"store", *NAMES, f"only-{team.name}"}
+            assert {each.caller for each in changes} <= {team.administrator.caller.name, ADMIN.caller.name}
+
+
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))])
+def test_each_team_reads_all_of_its_own_history_and_nothing_of_another(on_servers: Callable[[Scenario], None], seed: int) -> None:
+    async def scenario(master: Host, _: Host) -> None:
+        model, weights = NamesakeModel(master, seed), {"write": 6, "roll_back": 4, "reuse_name": 1, "delete_application": 1}
+        for operation in ["reuse_name", "write", "reuse_name", *model.chance.choices(list(weights), list(weights.values()), k=20)]:
+            await getattr(model, operation)()
+            await model.compare()
+        assert model.done["rollback over another team"]
 
     on_servers(scenario)

@@ -28,11 +28,11 @@ from history_fixtures import (
 from keys import make_keyring
 from simulation import ADMIN, Host
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.common.ports import Call
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.history import UNKNOWN_AUTHOR, HistoryLimits
 from ssod.core.restore import Target
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
 from ssod.errors import (
     ApplicationDisabled,

@@ -8,7 +8,7 @@ from simulation import ADMIN, World
 from simulation_fixtures import Run
 from timeline import Timeline
 
-from ssod.applications.config_repository import WriteOptions
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, SIGNED_TABLES
 from ssod.errors import AuditUnavailable, CiphertextRejected, Forbidden, InvalidValue
 from ssod.rights.adoption import ADOPTION_PAGE_ROWS

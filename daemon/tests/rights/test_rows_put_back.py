@@ -14,10 +14,10 @@ from sqlalchemy import Connection, event, select
 from sqlalchemy.exc import OperationalError
 from timeline import Timeline
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.core.ha.ledger import Ledger
 from ssod.core.rights import RowId, Withdrawal
 from ssod.db.changes import Change
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
 from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import DatabaseUnavailable, Forbidden, RowNotTrusted, TicketsNotAllowed

@@ -11,10 +11,11 @@ from concurrently import run_concurrently
 from keys import counting_random, secret
 from sqlalchemy import text
 
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord
 from ssod.db.database import Database
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, Mapping, MappingChange, MasterKeyRecord
 from ssod.errors import StaleEpoch, VersionConflict

@@ -12,9 +12,10 @@ import pytest
 from simulation import ADMIN, APP, NOBODY, START_TIME, Host, World
 from sqlalchemy import delete
 
-from ssod.applications.config_repository import ConfigRepository, WriteOptions
+from ssod.applications.config_repository import ConfigRepository
 from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.db import schema as t
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import BackupRecord
 from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleMasterSecret
 from ssod.rotation.service import UNKNOWN_AGE, SecretKeptFromPrune

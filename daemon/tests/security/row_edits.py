@@ -324,6 +324,8 @@ def application_that_claims_the_history_of_an_earlier_one(scene: Scene) -> Edit:
     app = App(scene)
     app.delete()
     app.put(administrators=[MALLORY])
+    with scene.editing() as sql:  # these records tell the two applications apart too, but nobody signs them
+        sql.delete("history", application=app.name, kind="application")
     return changed(app, app.shows("config/in/versions/1?reveal=true"), created_at=None)
 
 

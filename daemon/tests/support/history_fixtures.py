@@ -11,10 +11,10 @@ from typing import Any
 
 from simulation import ADMIN, Host, World
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.plan import ApplicationSpec
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.db.entry_writer import WriteOptions
 from ssod.errors import ConfigNotFound
 from ssod.history.application_rollback import RollbackPage
 from ssod.history.expiry import ExpiryRepository

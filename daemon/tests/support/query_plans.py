@@ -27,18 +27,20 @@ class QueryPlans:
 
 @contextmanager
 def record_plans(database: Database) -> Iterator[QueryPlans]:
-    """Reads the plan of each reading statement just before the statement runs."""
+    """Reads the plan of each statement that searches, just before the statement runs."""
     plans = QueryPlans()
     explain = "EXPLAIN " if database.dialect_name == "postgresql" else "EXPLAIN QUERY PLAN "
 
-    def record_plan(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
-        if not statement.startswith(("SELECT", "DELETE", "UPDATE")) or " FROM " not in statement.replace("\n", " "):
+    def record_plan(_connection: Any, cursor: Any, statement: str, parameters: Any, _context: Any, is_many: bool) -> None:
+        if not statement.lstrip().startswith(("SELECT", "DELETE", "UPDATE", "WITH")) or " FROM " not in statement.replace(
+            "\n", " "
+        ):
             return
         plans.seen += 1
         with (
             cursor.connection.cursor() if database.dialect_name == "postgresql" else _closing(cursor.connection.cursor()) as another
         ):
-            another.execute(explain + statement, parameters)
+            another.execute(explain + statement, parameters[0] if is_many else parameters)
             plan = "\n".join(str(row[-1]) for row in another.fetchall())
         for found in _FULL_SCAN.finditer(plan):
             if not set(found.groups()) & _SMALL_TABLES:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from simulation import ADMIN, Host
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.plan import ApplicationSpec
 from ssod.common.ports import Call
 from ssod.core.access import Caller
+from ssod.db.entry_writer import WriteOptions
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType, Field
 from ssod.schemas.rights import RejectedRow

@@ -8,10 +8,10 @@ import pytest
 from rights_fixtures import put_application
 from simulation import ADMIN, APP, Host, World
 
-from ssod.applications.config_repository import WriteOptions
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
 from ssod.errors import (
     ApplicationDisabled,

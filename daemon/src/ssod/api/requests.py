@@ -195,13 +195,16 @@ class RestoreBody(CompareBody, kw_only=True):
     dry_run: bool = False
 
 
+ServerNames = Annotated[list[Name], msgspec.Meta(max_length=limits.MAX_NAMED_SERVERS)]
+
+
 class DistributeBody(RequestBody):
-    servers: list[Name] | None = None
+    servers: ServerNames | None = None
     timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.MAX_PEER_TIMEOUT_SECONDS)] = 10.0
 
 
 class SwitchBody(RequestBody):
-    without: list[Name] = []
+    without: ServerNames = []
     timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.MAX_PEER_TIMEOUT_SECONDS)] = 10.0
     dry_run: bool = False
 

@@ -6,23 +6,10 @@ from typing import NamedTuple
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.history import Changes, diff_fields
+from ssod.db.signing.tables import Plaintexts
 
 PlaceOfField = Callable[[str], CiphertextPlace]
-
-
-class Changes(NamedTuple):
-    """What a new version changes: the names of fields, never values."""
-
-    added: list[str]
-    changed: list[str]
-    removed: list[str]
-
-    def __bool__(self) -> bool:
-        return any((self.added, self.changed, self.removed))
-
-    @property
-    def names(self) -> list[str]:
-        return sorted((*self.added, *self.changed, *self.removed))
 
 
 class Ciphertexts(NamedTuple):
@@ -41,15 +28,14 @@ def encrypt_fields(keyring: Keyring, place: PlaceOfField, values: Mapping[str, s
     return {field: keyring.encrypt(place(field), value.encode(), random) for field, value in values.items()}
 
 
-def diff_fields(stored: Mapping[str, str], desired: Mapping[str, str]) -> Changes:
-    changed = [field for field in stored.keys() & desired.keys() if stored[field] != desired[field]]
-    return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))
-
-
 def diff_encrypted_fields(
-    keyring: Keyring, place: PlaceOfField, stored: Mapping[str, bytes], desired: Mapping[str, str]
+    keyring: Keyring, place: PlaceOfField, stored: Mapping[str, bytes], desired: Mapping[str, str], known: Plaintexts | None = None
 ) -> Changes:
     """The result shows whether a guessed value is right, so audit this like a disclosure."""
+    known = known or {}
+
+    def decrypt(field: str, sealed: bytes) -> str:
+        return (known[field, sealed] if (field, sealed) in known else keyring.decrypt(place(field), sealed)).decode()
+
     # Do not decrypt a value that is removed: it may be damaged.
-    values = {field: keyring.decrypt(place(field), each).decode() if field in desired else "" for field, each in stored.items()}
-    return diff_fields(values, desired)
+    return diff_fields({field: decrypt(field, each) if field in desired else "" for field, each in stored.items()}, desired)

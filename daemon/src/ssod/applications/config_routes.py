@@ -19,10 +19,10 @@ from ssod.api.route_spec import (
 )
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.ciphertexts import Ciphertexts
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigResponse, ConfigService, DecryptedConfig
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import ConfigEntry
 from ssod.errors import (
     ApplicationNotFound,
@@ -110,7 +110,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         if values is None:
             raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them")
         options = WriteOptions(body.if_version, merge=body.merge)
-        version, changes, _ = await self._writer.put(
+        version, changes, *_ = await self._writer.put(
             request.call, application, name, values, options, dry_run=request.query_flag("dry_run")
         )
         field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)

@@ -3,17 +3,21 @@
 from functools import partial
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Changes, Ciphertexts, diff_encrypted_fields, encrypt_fields
-from ssod.applications.config_repository import ConfigRepository, WriteOptions, WrittenConfig
+from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
+from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.configs import format_envelope_key_ids
 from ssod.applications.encryption import EncryptionService
-from ssod.applications.repository import require_declared_fields, require_expected_version
+from ssod.applications.repository import require_expected_version
 from ssod.common.ports import Call
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.core.history import Changes
 from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId, rejected_row_error
+from ssod.db.applications import require_declared_fields
+from ssod.db.entry_writer import WriteOptions, WrittenEntry
 from ssod.db.records import ConfigRecord
+from ssod.db.signing.tables import Plaintexts
 from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 
@@ -33,7 +37,7 @@ class ConfigWriter(ServiceBase):
         options: WriteOptions,
         *,
         dry_run: bool,
-    ) -> WrittenConfig:
+    ) -> WrittenEntry:
         """Store the values as a new version, unless the stored ones are the same. Without `if_version`, this never conflicts with
         another write.
         """
@@ -44,31 +48,38 @@ class ConfigWriter(ServiceBase):
         if isinstance(values, Ciphertexts):
             values = values.decrypt(self._node.keyring_for_decryption(), place)
         require_declared_fields(application, values)
-        before = await self._find_stored(application.name, name, options)
+        before, plaintexts = await self._find_stored(application.name, name, options)
         version = before.version if before else 0
         if before is not None or not options.is_cas:  # only the transaction looks for a deleted version
             require_expected_version(f"configuration {subject}", version, options.if_version)
-        changes = self._compare(permit, before, values, options)
+        changes = self._compare(permit, before, plaintexts, values, options)
         if dry_run or (before is not None and before.rejected is None and not changes and not options.is_cas):
-            return WrittenConfig(version, changes, before.updated_at if before else self._node.utc_now())
+            return WrittenEntry(version, changes, before.updated_at if before else self._node.utc_now())
 
-        async def write(keyring: Keyring) -> WrittenConfig:
+        async def write(keyring: Keyring) -> WrittenEntry:
             permit.audit("change configuration", subject, keyring.current.id.hex())
             sealed = encrypt_fields(keyring, place, values, self._random)
-            record = ConfigRecord(application.name, name, version, self._node.utc_now(), sealed)
-            return await self._executor(self._repository.put_config, record, keyring.current.id, options, self._author(permit))
+            record = ConfigRecord(
+                application=application.name, name=name, version=version, updated_at=self._node.utc_now(), envelopes=sealed
+            )
+            known = {**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}}
+            return await self._executor(
+                self._repository.put_config, record, keyring.current.id, options, self._author(permit), known
+            )
 
         written = await self._encryption.write_with_current_keyring(write)
         permit.audit_new_version(subject, written.version, written.changes.names)
         return written
 
-    def _compare(self, permit: Permit, before: ConfigRecord | None, values: dict[str, str], options: WriteOptions) -> Changes:
+    def _compare(
+        self, permit: Permit, before: ConfigRecord | None, known: Plaintexts, values: dict[str, str], options: WriteOptions
+    ) -> Changes:
         if before is None or not before.envelopes:
             return Changes(sorted(values), [], [])
         keyring = self._node.keyring_for_decryption()
         permit.audit("compare configuration", f"{before.application}/{before.name}", format_envelope_key_ids(before.envelopes))
         stored = {f: each for f, each in before.envelopes.items() if not options.merge or f in values or f in options.remove}
-        return diff_encrypted_fields(keyring, partial(config_place, before.application, before.name), stored, values)
+        return diff_encrypted_fields(keyring, partial(config_place, before.application, before.name), stored, values, known)
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool, version: int = 0) -> int:
         """Move a configuration into the history, and return its version. Raises ConfigNotFound, also if `version` is
@@ -78,17 +89,17 @@ class ConfigWriter(ServiceBase):
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         self._require_keyring_for_history(application)
         if dry_run:
-            return (await self._executor(self._repository.get_config, application.name, name, to_replace=True)).version
+            return (await self._executor(self._repository.get_to_replace, application.name, name))[0].version
         permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._executor(self._repository.delete_config, application.name, name, self._author(permit), version)
 
-    async def _find_stored(self, application: str, name: str, options: WriteOptions) -> ConfigRecord | None:
+    async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:
         try:
-            stored = await self._executor(self._repository.get_config, application, name, to_replace=True)
+            stored, plaintexts = await self._executor(self._repository.get_to_replace, application, name)
         except ConfigNotFound:
             if options.must_exist:
                 raise
-            return None
+            return None, {}
         if stored.rejected is not None and options.merge:
             raise rejected_row_error(RowId("config", (application, name)), stored.rejected)
-        return stored
+        return stored, plaintexts

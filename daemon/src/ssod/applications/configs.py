@@ -14,7 +14,7 @@ from ssod.access.authorizer import Permit
 from ssod.applications.config_repository import ConfigRepository
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
-from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.db.changes import Change
@@ -74,7 +74,7 @@ class _CachedConfig(NamedTuple):
 
 
 def format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
-    return ",".join(sorted({envelope[1:17].hex() for envelope in envelopes.values()}))
+    return ",".join(sorted({cut_key_id(envelope).hex() for envelope in envelopes.values()}))
 
 
 def _cached_response_place(application: str, name: str, *, reveal: bool) -> CiphertextPlace:
@@ -111,6 +111,10 @@ class ConfigService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_configs, application.name)
+
+    async def find_time_of_version(self, call: Call, application: Application, name: str, version: int) -> datetime | None:
+        self._authorizer.authorize(call, "list configuration", application, audit="never")
+        return await self._executor(self._repository.find_time_of_version, application.name, name, version)
 
     async def _read_through_cache(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
         async def load() -> _CachedConfig:
@@ -223,5 +227,5 @@ class ConfigService(ServiceBase):
         if envelope is None:
             raise ConfigNotFound(f"configuration {application.name}/{name} has no value for {field}", next_step="give it one")
         keyring = self._node.keyring_for_decryption()
-        permit.audit(action, f"{application.name}/{name}/{field}", envelope[1:17].hex())
+        permit.audit(action, f"{application.name}/{name}/{field}", cut_key_id(envelope).hex())
         return keyring.decrypt(config_place(application.name, name, field), envelope)

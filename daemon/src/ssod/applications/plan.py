@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from ssod.core.limits import MAX_APPLICATION_MEMBERS
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
 
@@ -32,26 +33,37 @@ class ApplicationSpec(NamedTuple):
         """The complete application: the wanted state, and `before` for everything else. Its version is the version of `before`, or
         0 for a new application.
         """
-        base = before or Application(self.name, "", "", False, (), (), (), 0)
-        return Application(
-            self.name,
-            self.description,
-            self.contact,
-            base.enabled if self.enabled is None else self.enabled,
-            _keep_order_if_same_members(base.administrators, self.administrators),
-            _keep_order_if_same_members(base.users, self.users),
-            self.fields,
-            base.version,
-            base.type if self.type is None else self.type,
-            msgspec.structs.replace(base.flags, **self.flags),
+        base = before or Application(
+            name=self.name, description="", contact="", enabled=False, administrators=(), users=(), fields=(), version=0
+        )
+        return base._replace(
+            description=self.description,
+            contact=self.contact,
+            enabled=base.enabled if self.enabled is None else self.enabled,
+            administrators=_keep_order_if_same_members(base.administrators, self.administrators),
+            users=_keep_order_if_same_members(base.users, self.users),
+            fields=self.fields,
+            type=base.type if self.type is None else self.type,
+            flags=msgspec.structs.replace(base.flags, **self.flags),
             history=msgspec.structs.replace(base.history, **self.history),
-            created_at=base.created_at,
+            deleting=(),
+            rejected=None,
         )
 
 
 def _keep_order_if_same_members(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str, ...]:
     """Return the stored principals if only their order differs, because a new order does not count as a change."""
     return before if set(before) == set(desired) else tuple(dict.fromkeys(desired))
+
+
+def describe_long_lists(before: Application | None, desired: Application) -> list[str]:
+    """A list that is stored may stay above the limit, but must not grow."""
+    lengths = {role: len(getattr(desired, role)) for role in ("administrators", "users")}
+    return [
+        f"application {desired.name} would have {length:,} {role}, and the limit is {MAX_APPLICATION_MEMBERS:,}"
+        for role, length in lengths.items()
+        if length > max(MAX_APPLICATION_MEMBERS, len(getattr(before, role, ())))
+    ]
 
 
 def unusable_application_reasons(application: Application) -> list[str]:

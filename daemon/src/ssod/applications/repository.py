@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from typing import Any
 
 import msgspec
-from sqlalchemy import Connection, Table, func, insert, select, update
+from sqlalchemy import Connection, Table, func, select
 
 from ssod.applications.batch_delete import (
     DELETION_BATCH_ROWS,
@@ -15,21 +15,26 @@ from ssod.applications.batch_delete import (
     delete_data_batch,
     exceeds_one_batch,
 )
-from ssod.core.crypto.old_version import VersionContent
+from ssod.applications.definition_writer import (
+    add_definition,
+    add_grant_deletions,
+    changed_properties,
+    insert_applications,
+    record_replacement,
+)
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
-from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, application_to_row, read_applications
-from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change, announce_changes
+from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, read_applications
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database, Repository
 from ssod.db.environment import lock_environment
 from ssod.db.history import EntryChange, HistoryWriter, read_next_history_time, write_action
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.tables import APPLICATIONS, UNIT_GRANTS
-from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue, StaleMasterSecret, VersionConflict
-from ssod.schemas.applications import ApplicationType, Field
+from ssod.db.signing.tables import APPLICATIONS
+from ssod.errors import ApplicationInUse, ApplicationNotFound, VersionConflict
+from ssod.schemas.applications import Field
 
 
 def _read_application_row(connection: Connection, name: str, *, lock: bool = False) -> Any:
@@ -47,30 +52,12 @@ def _require_application_row(connection: Connection, name: str) -> Any:
     return row
 
 
-def read_live_application(connection: SigningConnection, name: str) -> Application:
-    """The application without the fields that are being deleted. Raises ApplicationNotFound."""
-    found = next(iter(read_applications(connection, [name])), None)
-    application = found.visible_to_callers if found else None
-    if application is None:
-        raise ApplicationNotFound(f"there is no application {name!r}")
-    return application
-
-
 def require_expected_version(label: str, actual: int, expected: int | None) -> None:
     if expected is not None and actual != expected:
         raise VersionConflict(
             f"{label} is at version {actual}, and version {expected} was expected",
             next_step="read it again and repeat the change",
         )
-
-
-def lock_and_require_current_key(connection: SigningConnection, key_id: bytes | None) -> None:
-    """Lock the environment. Raises StaleMasterSecret if the values to write were encrypted with a secret that is no longer the
-    current one. `key_id` is that secret, or None if there are no values.
-    """
-    current = lock_environment(connection)
-    if key_id is not None and current != key_id:
-        raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
 
 
 def removed_fields(before: Application, desired: Application) -> list[str]:
@@ -117,55 +104,7 @@ def _require_expected_usage(connection: Connection, name: str, deleting: set[str
         )
 
 
-def require_declared_fields(application: Application, fields: Iterable[str]) -> None:
-    name = application.name
-    if unknown := sorted(set(fields) - {field.name for field in application.fields}):
-        raise InvalidValue(
-            f"application {name} has no field {', '.join(unknown)}",
-            next_step=f"add the field to `fields` in the output of `ssoctl application show {name} --json`, and give that to"
-            f" `ssoctl application put {name} FILE`",
-        )
-
-
-def require_config_store(application: Application) -> None:
-    if application.type is not ApplicationType.CONFIG_STORE:
-        raise InvalidValue(
-            f"application {application.name} is of the type {application.type} and keeps no configuration",
-            next_step="use an application of the type config_store",
-        )
-
-
-def _delete_grants(connection: SigningConnection, application: str, deleting: Collection[str]) -> list[tuple[str, str, str, str]]:
-    """Delete the grants of the data in `deleting`. Returns those that counted."""
-    if not deleting:
-        return []
-    signer, grants = connection.signer, t.unit_credential.c.application == application
-    if ALL_DATA_MARKER not in deleting:
-        grants &= t.unit_credential.c.field.in_(deleting)
-    rows = connection.execute(select(t.unit_credential).where(grants)).all()
-    valid = [(r.unit, r.credential, r.config, r.field) for r in rows if signer.check(UNIT_GRANTS, r._mapping).grants]
-    delete_signed_rows(connection, UNIT_GRANTS, grants)
-    announce_changes(connection, *(Change(kind, application) for kind in APPLICATION_CHANGE_KINDS))
-    return valid
-
-
-def _record_replacement(history: HistoryWriter, change: EntryChange, deleting: Collection[str]) -> int:
-    """Keep the present definition, together with the grants that it loses. Returns the new version."""
-    before, grants = history.application, _delete_grants(history.connection, history.application.name, deleting)
-    content = VersionContent(before.type, before.created_at, attributes=application_to_row(before, before.version), grants=grants)
-    (version,) = history.record(
-        "application", [change._replace(current=before.version, content=None if before.rejected else content)]
-    )
-    return version
-
-
-def _update_application(connection: SigningConnection, application: Application, old: Any) -> None:
-    signed = connection.signer.sign(APPLICATIONS, application_to_row(application, application.version), old._mapping)
-    connection.execute(update(t.application).where(t.application.c.name == application.name).values(signed))
-    announce_changes(connection, Change("application", application.name))
-
-
-def _mark_data_for_deletion(connection: SigningConnection, application: Application, old: Any, deleting: Collection[str]) -> None:
+def _mark_data_for_deletion(history: HistoryWriter, application: Application, old: Any, deleting: Collection[str]) -> None:
     """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
     fields = [
         msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
@@ -173,37 +112,8 @@ def _mark_data_for_deletion(connection: SigningConnection, application: Applicat
     ]
     if ALL_DATA_MARKER in deleting:
         fields.append(Field(DELETING_FIELD_PREFIX))
-    _update_application(connection, application._replace(fields=tuple(fields)), old)
-
-
-def insert_application(
-    connection: SigningConnection, application: Application, author: Author, change: EntryChange | None = None
-) -> Application:
-    """Create an application, and return it as stored. With `change`, it is a deleted one that comes back."""
-    signer, name = connection.signer, application.name
-    if change is None:
-        has_history = connection.scalar(select(t.history.c.version).filter_by(application=name).limit(1)) is not None
-        is_reused = has_history or signer.was_deleted(APPLICATIONS.row_id({"name": name}))
-        application = application._replace(created_at=read_next_history_time(connection) if is_reused else 0)
-    (version,) = HistoryWriter(connection, application, author).record("application", [change or EntryChange(name, "create")])
-    connection.execute(insert(t.application).values(signer.sign(APPLICATIONS, application_to_row(application, version))))
-    announce_changes(connection, Change("application", name))
-    return application._replace(version=version)
-
-
-def replace_definition(connection: SigningConnection, desired: Application, author: Author) -> Application:
-    """Store a new version, and return it. The caller must have locked the environment, and checked that no data must go."""
-    row = _require_application_row(connection, desired.name)
-    before = application_from_row(connection, row)
-    change = EntryChange(desired.name, "change", fields=changed_properties(before, desired))
-    desired = desired._replace(version=_record_replacement(HistoryWriter(connection, before, author), change, ()))
-    _update_application(connection, desired, row)
-    return desired
-
-
-def changed_properties(before: Application | None, after: Application) -> list[str]:
-    names = ("description", "contact", "enabled", "type", "administrators", "users", "fields", "flags", "history")
-    return [name for name in names if before is not None and getattr(before, name) != getattr(after, name)]
+    add_definition(history, application._replace(fields=tuple(fields)), old._mapping)
+    history.rows.send(history.connection)
 
 
 def _is_recorded_as_deleted(connection: Connection, name: str) -> bool:
@@ -254,36 +164,39 @@ class ApplicationRepository(Repository):
         names the marked data. The caller must then delete this data with `delete_batch`, and call `put` again with these names in
         `cleared`, and with the returned version.
         """
-        with index_scan_transaction(self._database) as connection:
-            lock_environment(connection)  # every write of a value locks this too, so none is added meanwhile
+        with self._database.write_transaction() as connection:
             connection.signer.require_keyring()
             row = _read_application_row(connection, desired.name, lock=True)
             require_expected_version(f"application {desired.name}", 0 if row is None else row.version, if_version)
             if row is None:
-                undelete = EntryChange(desired.name, "undelete", restored=restored) if restored else None
-                return insert_application(connection, desired, author, undelete)
+                return insert_applications(connection, [desired], author, restored)[0]
             before = application_from_row(connection, row)
             if before._replace(version=0) == desired._replace(version=0):
                 return before
-            history, deleting = HistoryWriter(connection, before, author), _fields_to_delete(before, desired)
+            history, deleting = HistoryWriter(connection, author), _fields_to_delete(before, desired)
             has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
             if has_data_to_delete and exceeds_one_batch(connection, desired.name, self._batch_size):
                 if deleting != set(before.deleting):
-                    version = _record_replacement(history, EntryChange(desired.name, "change", fields=["data"]), deleting)
-                    before = before._replace(version=version)
-                    _mark_data_for_deletion(connection, before, row, deleting)
+                    change = EntryChange(name=desired.name, action="change", fields=["data"])
+                    before = before._replace(version=record_replacement(history, before, change, deleting))
+                    _mark_data_for_deletion(history, before, row, deleting)
                 return before._replace(deleting=tuple(sorted(deleting)))
             if has_data_to_delete and not before.deleting:
                 _require_expected_usage(connection, before.name, deleting, expected)
-            change = EntryChange(desired.name, write_action(row.version, restored), fields=changed_properties(before, desired))
-            # If an earlier application with this name comes back, its values must not go to the units of the present one.
-            revoked = {ALL_DATA_MARKER} if restored and desired.created_at != before.created_at else deleting
-            desired = desired._replace(version=_record_replacement(history, change._replace(restored=restored), revoked))
+            change = EntryChange(
+                name=desired.name,
+                action=write_action(row.version, restored),
+                fields=changed_properties(before, desired),
+                restored=restored,
+            )
+            desired = desired._replace(version=record_replacement(history, before, change, deleting))
+            history.rows.send(connection)
             if has_data_to_delete:
-                delete_data_at_once(history, deleting, self._batch_size)
+                delete_data_at_once(connection, before, deleting, author, self._batch_size)
             if before.rejected in {"unsigned", "altered"} and not restored:  # the row may claim to be an earlier application
                 desired = desired._replace(created_at=read_next_history_time(connection))
-            _update_application(connection, desired, row)
+            add_definition(history, desired, row._mapping)
+            history.rows.send(connection)
             return desired
 
     def delete_batch(self, name: str, after: DeletionCursor, author: Author = UNKNOWN_AUTHOR) -> DeletionCursor | None:
@@ -298,7 +211,7 @@ class ApplicationRepository(Repository):
             application = None if row is None else application_from_row(connection, row)
             if application is None or not application.deleting:
                 return None
-            return delete_data_batch(HistoryWriter(connection, application, author), application.deleting, after, self._batch_size)
+            return delete_data_batch(connection, application, application.deleting, author, after, self._batch_size)
 
     def delete(self, name: str, *, with_data: bool, resume: bool = False, author: Author = UNKNOWN_AUTHOR) -> bool:
         """Delete an application with its data, and return True. If there is much data, only mark it, and return False. The caller
@@ -306,23 +219,23 @@ class ApplicationRepository(Repository):
 
         Raises ApplicationNotFound, and ApplicationInUse if there is data and `with_data` is False.
         """
-        with index_scan_transaction(self._database) as connection:
-            lock_environment(connection)  # every write of a value locks this too, so none is added meanwhile
+        with self._database.write_transaction() as connection:
             if resume and not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             row = _require_application_row(connection, name)
             application = application_from_row(connection, row)
             if not with_data:
                 require_empty_application(name, count_application_data(connection, name, ()).all)
-            history = HistoryWriter(connection, application, author)
+            history = HistoryWriter(connection, author)
             if ALL_DATA_MARKER in application.deleting and _is_recorded_as_deleted(connection, name):
-                _delete_grants(connection, name, {ALL_DATA_MARKER})
+                add_grant_deletions(history, name, {ALL_DATA_MARKER})
             else:
-                _record_replacement(history, EntryChange(name, "delete"), {ALL_DATA_MARKER})
+                record_replacement(history, application, EntryChange(name=name, action="delete"), {ALL_DATA_MARKER})
             if exceeds_one_batch(connection, name, self._batch_size):
-                _mark_data_for_deletion(connection, application, row, {ALL_DATA_MARKER})
+                _mark_data_for_deletion(history, application, row, {ALL_DATA_MARKER})
                 return False
-            delete_data_at_once(history, {ALL_DATA_MARKER}, self._batch_size)
+            history.rows.send(connection)
+            delete_data_at_once(connection, application, {ALL_DATA_MARKER}, author, self._batch_size)
             delete_signed_rows(connection, APPLICATIONS, t.application.c.name == name)
             announce_changes(connection, Change("application", name))
             return True

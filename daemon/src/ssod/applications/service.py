@@ -4,10 +4,16 @@ from functools import partial
 
 from ssod.access.authorizer import Permit
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
-from ssod.applications.plan import ApplicationSpec, describe_data_deletions, plan_application_change, unusable_application_reasons
+from ssod.applications.definition_writer import changed_properties
+from ssod.applications.plan import (
+    ApplicationSpec,
+    describe_data_deletions,
+    describe_long_lists,
+    plan_application_change,
+    unusable_application_reasons,
+)
 from ssod.applications.repository import (
     ApplicationRepository,
-    changed_properties,
     removed_fields,
     require_empty_application,
     require_expected_version,
@@ -64,6 +70,8 @@ class ApplicationService(ServiceBase):
                 next_step="name the type that the application must have",
             )
         self._validate(after)
+        if problems := describe_long_lists(before, after):
+            raise InvalidValue(problems[0], next_step="name groups instead of their members", conditions=problems)
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
         usage, plan = await self._plan(before, after, accept_loss=accept_loss)
@@ -77,13 +85,32 @@ class ApplicationService(ServiceBase):
         after = old._replace(version=before.version if before else 0)
         permit, right = self._authorize_change(call, before, after)
         is_undoable = before is None or (before.history.versions > 1 and before.history.days > 0)
-        usage, plan = await self._plan(before, after, accept_loss=is_undoable)
         if before is not None and before.created_at != after.created_at:
-            plan.changes.insert(0, "it loses its grants to units, and is replaced by another application that had its name")
+            return await self._replace_namesake(call, before, old, is_undoable=is_undoable, dry_run=dry_run)
+        usage, plan = await self._plan(before, after, accept_loss=is_undoable)
         if plan.changes and not dry_run:
             permit.audit(right, after.name)
             await self._store(permit, before, after, usage, old.version)
         return plan
+
+    async def _replace_namesake(
+        self, call: Call, before: Application, old: Application, *, is_undoable: bool, dry_run: bool
+    ) -> Plan:
+        """`old` is another application that had this name. Delete the present one first, so that its data stays its own."""
+        counts = (await self._executor(self._repository.count_data, before.name)).all
+        losses = describe_data_deletions(counts)
+        if not is_undoable and (counts.configs or counts.mappings):
+            raise WouldLoseData(
+                f"another application has the name {before.name} now, and its history would not keep its data",
+                next_step=f"raise its limits, or delete it with `ssoctl application delete {before.name} --with-data`",
+                conditions=losses,
+            )
+        await self.delete(call, before.name, with_data=True, dry_run=dry_run)
+        created = await self.restore(call, None, old, dry_run=dry_run)
+        return Plan(
+            changes=[f"the other application that has the name {before.name} now is deleted", *losses, *created.changes],
+            destroys=[],
+        )
 
     def _authorize_change(self, call: Call, before: Application | None, after: Application) -> tuple[Permit, str]:
         # Administrators of an application can change its users, but not its other properties.

@@ -46,7 +46,9 @@ class Ticket:
 
 @dataclass(frozen=True)
 class Change:
-    """Who has changed what, and when (RFC 3339). `fields` are names. `restored` is the old version that came back."""
+    """Who has changed what, and when (RFC 3339). `fields` are names, and `removed` are those that have no value any more.
+    `restored` is the old version that came back.
+    """
 
     time: str
     application: str
@@ -58,6 +60,7 @@ class Change:
     caller: str
     server: str
     fields: tuple[str, ...]
+    removed: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -80,7 +80,11 @@ def _post(path: str, read: Callable[[dict[str, Any]], T], body: object, *, dry_r
 
 
 def _parse(kind: type[Answer], document: dict[str, Any]) -> Answer:
-    values = [document[field.name] for field in dataclasses.fields(kind)]
+    # An earlier release does not send the members that have a default.
+    values = [
+        document[field.name] if field.default is dataclasses.MISSING else document.get(field.name, field.default)
+        for field in dataclasses.fields(kind)
+    ]
     frozen: list[Any] = [tuple(value) if isinstance(value, list) else value for value in values]
     return kind(*frozen)
 

@@ -2,7 +2,7 @@
 definition of an application. All times are microseconds since 1970, by the database's clock.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, Literal, NamedTuple
 
 import msgspec
@@ -10,6 +10,7 @@ import msgspec
 from ssod.core.limits import MAX_HISTORY_DAYS, MAX_HISTORY_VERSIONS
 
 EntryKind = Literal["application", "config", "mapping"]
+ENTRY_NOUNS: dict[EntryKind, str] = {"config": "configuration", "mapping": "mapping"}
 Action = Literal["create", "change", "rollback", "delete", "undelete", "destroy"]
 # What a rollback does. "none": the entry is as it should be. "skip": it cannot be brought back.
 StepAction = Literal["rollback", "undelete", "delete", "none", "skip"]
@@ -58,9 +59,25 @@ class Author(NamedTuple):
 UNKNOWN_AUTHOR = Author("", "")
 
 
+class Changes(NamedTuple):
+    """What a new version changes: the names of fields, never values."""
+
+    added: list[str]
+    changed: list[str]
+    removed: list[str]
+
+    def __bool__(self) -> bool:
+        return any((self.added, self.changed, self.removed))
+
+    @property
+    def names(self) -> list[str]:
+        return sorted((*self.added, *self.changed, *self.removed))
+
+
 class ChangeRecord(NamedTuple):
     """One change of a version. `replaced` is the version that was current before, or 0 if there was none. It is None if the change
-    concerns only an old version. `restored` is the version that a rollback has copied.
+    concerns only an old version. `restored` is the version that a rollback has copied. `removed` are those of the `fields` that
+    have no value any more.
     """
 
     application: str
@@ -74,6 +91,7 @@ class ChangeRecord(NamedTuple):
     caller: str
     server: str
     fields: tuple[str, ...]
+    removed: tuple[str, ...] = ()
 
 
 class Version(NamedTuple):
@@ -108,19 +126,17 @@ def number_of_current_version(stored: int, newest_recorded: int, newest_kept: in
     return stored if stored >= newest_recorded and stored > newest_kept else max(newest_recorded, newest_kept) + 1
 
 
+def diff_fields(stored: Mapping[str, object], desired: Mapping[str, object]) -> Changes:
+    changed = [field for field in stored.keys() & desired.keys() if stored[field] != desired[field]]
+    return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))
+
+
 def changed_names(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
     return sorted(name for name in before.keys() | after.keys() if before.get(name) != after.get(name))
 
 
-def first_version_since(records: Collection[ChangeRecord], since: int, default: int) -> int:
-    """The oldest version that a change from the time `since` on has written or replaced."""
-    return min(
-        (each.replaced or each.version for each in records if each.at >= since and each.replaced is not None), default=default
-    )
-
-
 def summarize_versions(
-    records: Sequence[ChangeRecord], is_readable: Mapping[int, bool], current: int | None, numbers: range
+    records: Sequence[ChangeRecord], is_readable: Mapping[int, bool], current: int | None, numbers: Sequence[int]
 ) -> list[Version]:
     """The versions with these `numbers` and the current one, newest first. `records` are in the order of their times. `is_readable`
     has the stored old versions.

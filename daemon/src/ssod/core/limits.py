@@ -66,6 +66,14 @@ MAX_BATCH_ENTRIES: Final = _register_api_limit(
 )
 MAX_FIELD_VALUE_LENGTH: Final = _register_api_limit(1 << 20, "characters", "a value in a configuration or in credentials")
 MAX_APPLICATION_FIELDS: Final = _register_api_limit(1000, "entries", "the fields of an application")
+MAX_APPLICATION_MEMBERS: Final = _register_api_limit(
+    5000,
+    "entries",
+    "the users of an application, and its administrators; a longer list that is stored or exported may stay",
+    "422 invalid-value",
+)
+MAX_OPENBAO_VERSIONS: Final = _register_api_limit(10_000, "entries", "`versions` in the OpenBao API")
+MAX_NAMED_SERVERS: Final = _register_api_limit(10_000, "entries", "`servers` and `without`")
 MAX_ROLE_MEMBERS: Final = _register_api_limit(1000, "entries", "the members of a role")
 MAX_ENCRYPTION_CONTEXT_LENGTH: Final = _register_api_limit(512, "characters", "`context`")
 MAX_NAME_LENGTH: Final = _register_api_limit(

@@ -1,10 +1,11 @@
 """Decides what a rollback or an undelete does with each configuration or mapping."""
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypeGuard
 
 import msgspec
 
+from ssod.core.access import normalize_principal
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAction, Version, changed_names
 from ssod.errors import VersionConflict
@@ -89,10 +90,13 @@ def target_at_time(changes: ChangesSince, time: int) -> Target:
 
 def was_disabled_by_user_since(versions: Sequence[Version], number: int, principal: str) -> bool:
     """Whether the user has deleted their mapping since this version, or has disabled it and not enabled it again."""
-    later = [each for each in versions if each.number >= number]
-    own = [each.written for each in later if each.number > number and each.written and each.written.caller == principal]
-    is_switched = sum("disabled_by_user" in each.fields for each in own) % 2 == 1
-    return is_switched or any(each.deleted is not None and each.deleted.caller == principal for each in later)
+    later, user = [each for each in versions if each.number >= number], normalize_principal(principal)
+
+    def is_own(change: ChangeRecord | None) -> TypeGuard[ChangeRecord]:
+        return change is not None and normalize_principal(change.caller) == user
+
+    own = [each.written for each in later if each.number > number and is_own(each.written)]
+    return sum("disabled_by_user" in each.fields for each in own) % 2 == 1 or any(is_own(each.deleted) for each in later)
 
 
 def target_of_undelete(changes: ChangesSince) -> Target | None:
@@ -109,7 +113,7 @@ def _why_not_restorable(target: Target, content: VersionContent, destination: De
     if content.type != destination.type:
         return f"version {target.version} belongs to an application of the type {content.type}"
     if content.created_at != destination.created_at and not destination.accepts_earlier:
-        return f"version {target.version} belongs to an earlier application with this name: ask an affiliate administrator"
+        return f"version {target.version} belongs to a later or earlier application with this name: ask an affiliate administrator"
     return GAP_IN_HISTORY if target.written_before is not None and content.updated_at > target.written_before else None
 
 
@@ -150,6 +154,22 @@ def _content_to_write(
         attributes["disabled_by_user"] = is_disabled_by_user or (current or old).attributes["disabled_by_user"]
     values = {field: value for field, value in old.values.items() if field in destination.fields}
     return msgspec.structs.replace(old, attributes=attributes, values=values)
+
+
+def skip_second_spellings(steps: Sequence[Step], taken: Collection[str]) -> list[Step]:
+    """Skip each deleted mapping whose user has one in another spelling. `taken` has the normalized principals that keep theirs."""
+    return [
+        step._replace(action="skip", problem=f"its user now has the mapping {other}")
+        if (other := other_spelling_of(step)) in taken
+        else step
+        for step in steps
+    ]
+
+
+def other_spelling_of(step: Step) -> str | None:
+    """If the step brings back a deleted mapping, the name that a new mapping of its user has, unless that is the same."""
+    other = normalize_principal(step.name)
+    return other if step.is_change and not step.current and other != step.name else None
 
 
 def account_of(step: Step) -> str | None:

@@ -1,7 +1,7 @@
 """Reads applications from the SSO database. Every check of rights needs them."""
 
-from collections.abc import Collection
-from typing import Any
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any, NamedTuple
 
 import msgspec
 from sqlalchemy import Connection, select
@@ -12,11 +12,13 @@ from ssod.db import schema as t
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import APPLICATIONS, HISTORY_COLUMNS, PERMISSIVE_FLAGS, PRINCIPAL_COLUMNS, Columns, detail_right
+from ssod.errors import ApplicationNotFound, InvalidValue
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
 # there is also a field whose name is only the prefix. People cannot choose such names.
 DELETING_FIELD_PREFIX = "-"
+MAX_CACHED_APPLICATIONS = 1000
 
 
 def parse_application(row: Columns) -> Application:
@@ -129,3 +131,63 @@ def read_applications_for_policy(connection: SigningConnection, names: Collectio
     """Like `read_applications`, but one that this server cannot check has no rights, and raises no error."""
     rows = [row._mapping for row in _select_applications(connection, names)]
     return [_application_from_verdict(row, connection.signer.check(APPLICATIONS, row)) for row in rows]
+
+
+def _require_live(name: str, found: Application | None) -> Application:
+    application = found.visible_to_callers if found else None
+    if application is None:
+        raise ApplicationNotFound(f"there is no application {name!r}")
+    return application
+
+
+def read_live_application(connection: SigningConnection, name: str) -> Application:
+    """The application without the fields that are being deleted. Raises ApplicationNotFound."""
+    return _require_live(name, next((each for each in read_applications(connection, [name]) if each.name == name), None))
+
+
+class ApplicationStamp(NamedTuple):
+    """Each write of an application changes its signature."""
+
+    version: int | None
+    signature: bytes | None
+
+
+class ApplicationCache:
+    """Spares a write of an entry the work of reading and checking its application, which may have thousands of users. Never use it
+    for rights, because it does not notice withdrawals. Several threads may use it.
+    """
+
+    def __init__(self) -> None:
+        self._known: dict[str, tuple[ApplicationStamp, Application]] = {}
+
+    def read_live(self, connection: SigningConnection, stamps: Mapping[str, ApplicationStamp]) -> dict[str, Application]:
+        """Like `read_live_application`. `stamps` says what the transaction has found under its lock, by name."""
+        known = ((name, self._known.get(name)) for name in stamps)
+        found = {name: each[1] for name, each in known if each is not None and each[0] == stamps[name]}
+        if missing := stamps.keys() - found.keys():
+            if len(self._known) > MAX_CACHED_APPLICATIONS:
+                self._known = {}
+            for each in read_applications(connection, missing):
+                found[each.name] = each
+                # While rights are not checked, a server that does not sign may change the row.
+                if connection.signer.is_checked and each.rejected is None and each.name in missing:
+                    self._known[each.name] = stamps[each.name], each._replace(administrators=(), users=())
+        return {name: _require_live(name, found.get(name)) for name in stamps}
+
+
+def require_declared_fields(application: Application, fields: Iterable[str]) -> None:
+    name = application.name
+    if unknown := sorted(set(fields) - {field.name for field in application.fields}):
+        raise InvalidValue(
+            f"application {name} has no field {', '.join(unknown)}",
+            next_step=f"add the field to `fields` in the output of `ssoctl application show {name} --json`, and give that to"
+            f" `ssoctl application put {name} FILE`",
+        )
+
+
+def require_config_store(application: Application) -> None:
+    if application.type is not ApplicationType.CONFIG_STORE:
+        raise InvalidValue(
+            f"application {application.name} is of the type {application.type} and keeps no configuration",
+            next_step="use an application of the type config_store",
+        )

@@ -1,9 +1,10 @@
 """Finds, inserts and deletes many rows at once."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any
 
+import msgspec
 from sqlalchemy import (
     ARRAY,
     BigInteger,
@@ -19,12 +20,15 @@ from sqlalchemy import (
     String,
     Table,
     Text,
+    bindparam,
     delete,
     func,
     insert,
     literal,
     select,
+    text,
     true,
+    tuple_,
 )
 
 # BigInteger comes before Integer, because it is a subclass.
@@ -36,6 +40,27 @@ _POSTGRESQL_TYPES = {
     Boolean: "boolean",
     DateTime: "timestamptz",
 }
+# Selects each pair of the parameter `keys` (`encode_pairs`), as the columns `application` and `name`.
+WANTED_PAIRS_SQL = {
+    "postgresql": "SELECT pair ->> 0 AS application, pair ->> 1 AS name FROM json_array_elements(CAST(:keys AS json)) AS pair",
+    "sqlite": "SELECT json_extract(value, '$[0]') AS application, json_extract(value, '$[1]') AS name FROM json_each(:keys)",
+}
+
+
+def encode_pairs(pairs: Iterable[Sequence[str]]) -> str:
+    return msgspec.json.encode(list(pairs)).decode()
+
+
+def is_any_pair(
+    connection: Connection, first: Column[str], second: Column[str], pairs: Iterable[Sequence[str]]
+) -> ColumnElement[bool]:
+    """A condition with a single parameter, for which both databases use an index of these columns."""
+    wanted = text(WANTED_PAIRS_SQL[connection.dialect.name]).bindparams(bindparam("keys", encode_pairs(pairs), unique=True))
+    return tuple_(first, second).in_(wanted.columns(application=Text, name=Text))
+
+
+def postgresql_type(column: Column[Any]) -> str:
+    return next(name for kind, name in _POSTGRESQL_TYPES.items() if isinstance(column.type, kind))
 
 
 def where_any_of(connection: Connection, query: Select[Any], column: ColumnElement[str], values: Collection[str]) -> Select[Any]:
@@ -60,8 +85,7 @@ def insert_rows(connection: Connection, table: Table, rows: Sequence[Mapping[str
 @cache
 def _bulk_insert_sql(table: Table) -> str:
     # One statement with arrays in binary form (%b) takes a fraction of the time of many short ones.
-    types = [next(name for kind, name in _POSTGRESQL_TYPES.items() if isinstance(column.type, kind)) for column in table.c]
-    arrays = ", ".join(f"%b::{name}[]" for name in types)
+    arrays = ", ".join(f"%b::{postgresql_type(column)}[]" for column in table.c)
     return f"INSERT INTO {table.name} ({', '.join(table.c.keys())}) SELECT * FROM unnest({arrays})"  # noqa: S608  our own tables
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 import msgspec
-from sqlalchemy import ARRAY, Connection, Text, bindparam, text
+from sqlalchemy import Connection
 
 from ssod.db.search_path import PG_SCHEMA_INFO_KEY
 from ssod.schemas.applications import ChangeKind
@@ -28,9 +28,8 @@ MAX_ANNOUNCED_CHANGES = 100
 SQLITE_CHANGE_COUNTER_MODULUS = 1 << 31
 
 _PENDING_CHANGES_INFO_KEY = "ssod changes"
-_PG_NOTIFY_STATEMENT = text(
-    "SELECT pg_notify(channel, payload) FROM unnest(:channels, :payloads) AS sent (channel, payload)"
-).bindparams(bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text)))
+# Its parameter is the result of `prepare_notifications`.
+NOTIFY_SQL = "SELECT count(pg_notify(sent ->> 0, sent ->> 1)) FROM json_array_elements(%s::json) AS sent"
 
 # The kinds of data that belong to an application.
 APPLICATION_CHANGE_KINDS: tuple[ChangeKind, ...] = ("config", "mapping", "unit-credential")
@@ -61,25 +60,32 @@ def announce_changes(connection: Connection, *changes: Change) -> None:
 
     SQLite cannot notify other processes. So this increases a counter in the file, which each process checks.
     """
+    if connection.dialect.name == "postgresql":
+        connection.exec_driver_sql(NOTIFY_SQL, (prepare_notifications(connection, changes),))
+        return
+    announced, _ = _note_changes(connection, changes)
+    before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
+    after = (before + 1) % SQLITE_CHANGE_COUNTER_MODULUS
+    connection.exec_driver_sql(f"PRAGMA user_version = {after}")
+    announced.counters = (announced.counters or (before, after))[0], after
+
+
+def prepare_notifications(connection: Connection, changes: Iterable[Change]) -> str:
+    """To announce these changes in PostgreSQL, run NOTIFY_SQL with the result."""
+    schema, notifications = connection.info[PG_SCHEMA_INFO_KEY], []
+    for sent in map(encode_change, _note_changes(connection, changes)[1]):
+        notifications += [(ORIGIN_NOTIFY_CHANNEL, encode_change_origin(schema, sent)), (CHANGE_NOTIFY_CHANNEL, sent)]
+    return msgspec.json.encode(notifications).decode()
+
+
+def _note_changes(connection: Connection, changes: Iterable[Change]) -> tuple[TransactionChanges, list[Change]]:
+    """Returns all announcements of the transaction, and the new ones."""
     distinct = list(dict.fromkeys(changes))
     if len(distinct) > MAX_ANNOUNCED_CHANGES:
         distinct = list(dict.fromkeys(change._replace(name="") for change in distinct))
     announced: TransactionChanges = connection.info.setdefault(_PENDING_CHANGES_INFO_KEY, TransactionChanges())
     announced.changes += distinct
-    if connection.dialect.name == "postgresql":
-        payloads = [
-            each
-            for sent in map(encode_change, distinct)
-            for each in (encode_change_origin(connection.info[PG_SCHEMA_INFO_KEY], sent), sent)
-        ]
-        connection.execute(
-            _PG_NOTIFY_STATEMENT, {"channels": [ORIGIN_NOTIFY_CHANNEL, CHANGE_NOTIFY_CHANNEL] * len(distinct), "payloads": payloads}
-        )
-        return
-    before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
-    after = (before + 1) % SQLITE_CHANGE_COUNTER_MODULUS
-    connection.exec_driver_sql(f"PRAGMA user_version = {after}")
-    announced.counters = (announced.counters or (before, after))[0], after
+    return announced, distinct
 
 
 def collect_announced_changes(connection: Connection) -> TransactionChanges:

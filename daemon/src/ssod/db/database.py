@@ -1,8 +1,8 @@
 """Runs transactions on the SSO database. Converts the errors of the database and its driver to errors of `ssod.errors`."""
 
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from typing import Any
 
 from sqlalchemy import Engine, Row, Select, event, select
@@ -29,6 +29,10 @@ class TableLocked(DatabaseUnavailable):
 
 class ConnectionLost(DatabaseUnavailable):
     """An existing connection was lost. The database itself may still work."""
+
+
+class DuplicateRow(VersionConflict):
+    """A key or a reference of the database has refused a row."""
 
 
 class Database:
@@ -87,6 +91,26 @@ class Database:
     def transaction(self) -> AbstractContextManager[SigningConnection]:
         return self.transaction_on(self.engine)
 
+    @contextmanager
+    def write_transaction(self) -> Iterator[SigningConnection]:
+        """A transaction that has locked the environment, and in which PostgreSQL uses indexes. It takes one request to begin. The
+        lock excludes rotations, changes of applications, and all other writers of entries, also those of earlier releases.
+        """
+        with ExitStack() as stack:
+            try:
+                with skip_connection_ping():
+                    connection = stack.enter_context(self._begin_write())
+            except ConnectionLost:
+                connection = stack.enter_context(self._begin_write())
+            yield connection
+
+    @contextmanager
+    def _begin_write(self) -> Iterator[SigningConnection]:
+        with self.read_only_connection() as connection:  # the driver sends no BEGIN of its own. SQLite has locked the file by now
+            if self.dialect_name == "postgresql":
+                connection.exec_driver_sql(_BEGIN_WRITE_SQL)
+            yield connection
+
     def read_only_connection(self) -> AbstractContextManager[SigningConnection]:
         """Like `transaction`, but only for reading. This sends no BEGIN and COMMIT to PostgreSQL, which halves the number of
         requests. The result is the same, because each statement sees all data that was committed before it.
@@ -107,16 +131,16 @@ class Database:
                 connection.exec_driver_sql(_LONG_READ_SETUP_SQL)
             yield connection
 
-    def fetch_all(self, statement: Select[Any]) -> Sequence[Row[Any]]:
+    def fetch_all(self, statement: Select[Any], parameters: Mapping[str, Any] | None = None) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
         connection is lost, the statement is repeated on another connection.
         """
         try:
             with skip_connection_ping(), self.read_only_connection() as connection:
-                return connection.execute(statement).all()
+                return connection.execute(statement, parameters).all()
         except ConnectionLost:
             with self.read_only_connection() as connection:
-                return connection.execute(statement).all()
+                return connection.execute(statement, parameters).all()
 
     @contextmanager
     def transaction_on(self, engine: Engine) -> Iterator[SigningConnection]:
@@ -144,7 +168,7 @@ class Database:
                     for subscriber in self._subscribers:
                         subscriber(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
-            raise VersionConflict("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
+            raise DuplicateRow("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
             raise InvalidValue(
                 "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
@@ -204,6 +228,20 @@ class Repository:
         self._database = database
 
 
+# Make PostgreSQL use the index. Until it has analysed a table, it only guesses the number of rows, and could read and sort all data
+# of an application to return a few rows. JIT is also switched off: with these settings, PostgreSQL would compile each statement,
+# which takes longer.
+FORCE_INDEX_SCAN_SQL = "; ".join(
+    f"SET LOCAL {name} = off"
+    for name in ("enable_seqscan", "enable_bitmapscan", "enable_sort", "enable_hashjoin", "enable_mergejoin", "jit")
+)
+# The master confirms its mastership in the environment's row, and cannot do so while another transaction has locked this row. So
+# such a transaction may wait only this long for other locks (milliseconds).
+SHORT_LOCK_TIMEOUT = 2000
+_BEGIN_WRITE_SQL = (
+    f"BEGIN ISOLATION LEVEL READ COMMITTED; {FORCE_INDEX_SCAN_SQL}; SET LOCAL plan_cache_mode = force_generic_plan;"
+    f" SELECT FROM environment FOR UPDATE; SET LOCAL lock_timeout = {SHORT_LOCK_TIMEOUT}"
+)
 # Extends the time limits of db/engine.py. None of these commands fixes the moment that the transaction sees.
 _LONG_READ_SETUP_SQL = "SET LOCAL statement_timeout = '10min'; SET LOCAL idle_in_transaction_session_timeout = '10min'; SET LOCAL tcp_user_timeout = '1min'"
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction

@@ -35,7 +35,7 @@ from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import SQL_NOW_SECONDS, as_utc, read_database_clock
-from ssod.db.database import Database, Repository, TableLocked
+from ssod.db.database import SHORT_LOCK_TIMEOUT, Database, Repository, TableLocked
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import (
     RIVAL_GONE_AFTER_SECONDS,
@@ -63,9 +63,7 @@ _SQL_CLIENT_ADDRESS: dict[str, ColumnElement[Any]] = {
 }
 
 
-# The master confirms its mastership in the environment's row, and cannot do so while another transaction has locked this row. So
-# such a transaction may wait only 2 s for other locks.
-_SHORT_LOCK_TIMEOUT = literal_column("set_config('lock_timeout', '2000', true)", String).label("impatient")
+_SHORT_LOCK_TIMEOUT = literal_column(f"set_config('lock_timeout', '{SHORT_LOCK_TIMEOUT}', true)", String).label("impatient")
 
 
 def read_environment(connection: Connection) -> Environment:

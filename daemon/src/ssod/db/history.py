@@ -4,42 +4,34 @@ gets its version number here. The transaction must have locked the environment, 
 
 import itertools
 import os
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
-import msgspec
-from sqlalchemy import Connection, bindparam, delete, func, select, text
+from sqlalchemy import ColumnElement, Connection, Row, false, or_, select, text
 
 from ssod.core.clock_watch import next_history_time
 from ssod.core.crypto.old_version import VersionContent, old_version_place, seal_old_version
-from ssod.core.history import Action, Author, EntryKind, limits_for, number_of_current_version, oldest_kept_version
+from ssod.core.history import Action, Author, ChangeRecord, EntryKind, limits_for, number_of_current_version, oldest_kept_version
+from ssod.core.namesakes import BEGINNING_ACTIONS, END_OF_TIME, Periods, find_periods
 from ssod.db import schema as t
-from ssod.db.bulk import insert_rows
-from ssod.db.changes import Change, announce_changes
+from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
 from ssod.db.clock import SQL_NOW_SECONDS, read_database_microseconds
-from ssod.db.entries import StoredEntry, content_of_entry, delete_entry_rows
 from ssod.db.records import Application
+from ssod.db.row_changes import RowChanges
 from ssod.db.signing.connection import SigningConnection
 from ssod.errors import VersionConflict
 
-FIELD_SEPARATOR = "\n"
+# An application, and the name of one of its entries.
+EntryKey = tuple[str, str]
 
-# One search in the primary key for each name, however many versions an entry has had.
-_NEWEST = (
-    "SELECT version FROM {} WHERE application = :application AND kind = :kind AND name = n.value ORDER BY version DESC LIMIT 1"
-)
-_NEWEST_VERSIONS_SQL = {
-    dialect: text(f"SELECT n.value, ({_NEWEST.format('history')}), ({_NEWEST.format('old_version')}) FROM {names} AS n")  # noqa: S608  constants
-    for dialect, names in (("postgresql", "json_array_elements_text(CAST(:names AS json))"), ("sqlite", "json_each(:names)"))
-}
-_NEWEST_TIME = select(func.coalesce(func.max(t.history.c.at), 0))
-_OLD = t.old_version.c
-_DELETE_OLD_VERSIONS = delete(t.old_version).where(
-    _OLD.application == bindparam("of_application"),
-    _OLD.kind == bindparam("of_kind"),
-    _OLD.name == bindparam("of_name"),
-    _OLD.version.between(bindparam("first"), bindparam("last")),
-)
+_FIELD_SEPARATOR = "\n"
+# A removed field has this prefix in a record. People cannot choose such names.
+_REMOVED_PREFIX = "-"
+# After the limits were lowered, each entry may have many versions too much. A transaction removes about this many of them at most,
+# and leaves the others to the master (history/expiry.py).
+MAX_TRIMMED_VERSIONS = 10_000
+
+NEWEST_TIME_SQL = "SELECT coalesce(max(at), 0) FROM history"
 
 
 class NewestVersions(NamedTuple):
@@ -50,13 +42,16 @@ class NewestVersions(NamedTuple):
 
 
 class EntryChange(NamedTuple):
-    """`current` is the stored version that the change replaces, or 0. `content` is its content, or None if that is unreadable."""
+    """`current` is the stored version that the change replaces, or 0. `content` is its content, or None if that is unreadable.
+    `removed` are those of the `fields` that lose their value.
+    """
 
     name: str
     action: Action
     current: int = 0
     content: VersionContent | None = None
     fields: Sequence[str] = ()
+    removed: Sequence[str] = ()
     restored: int | None = None
 
 
@@ -64,114 +59,141 @@ def write_action(current: int, restored: int | None, *, undelete: bool = False) 
     return "undelete" if undelete else "rollback" if restored else "change" if current else "create"
 
 
-def read_newest_versions(
-    connection: Connection, application: str, kind: EntryKind, names: Collection[str]
-) -> dict[str, NewestVersions]:
-    parameters = {"application": application, "kind": kind, "names": msgspec.json.encode(list(names)).decode()}
-    rows = connection.execute(_NEWEST_VERSIONS_SQL[connection.dialect.name], parameters)
-    return {name: NewestVersions(recorded or 0, kept or 0) for name, recorded, kept in rows}
+def newest_versions_sql(dialect: str, kind: EntryKind) -> str:
+    """Like WANTED_PAIRS_SQL, with the NewestVersions of each key. It searches once in the primary key, however
+    many versions an entry has had. The OFFSET keeps PostgreSQL from repeating that for each row that is joined to the result.
+    """
+    newest = f"application = wanted.application AND kind = '{kind}' AND name = wanted.name ORDER BY version DESC LIMIT 1"
+    return f"""
+        SELECT application, name, (SELECT version FROM history WHERE {newest}) AS recorded,
+          (SELECT version FROM old_version WHERE {newest}) AS kept
+        FROM ({WANTED_PAIRS_SQL[dialect]}) AS wanted {"OFFSET 0" if dialect == "postgresql" else ""}
+    """  # noqa: S608  constants
+
+
+def read_newest_versions(connection: Connection, kind: EntryKind, keys: Iterable[EntryKey]) -> dict[EntryKey, NewestVersions]:
+    rows = connection.execute(text(newest_versions_sql(connection.dialect.name, kind)), {"keys": encode_pairs(keys)})
+    return {(application, name): NewestVersions(recorded or 0, kept or 0) for application, name, recorded, kept in rows}
+
+
+def choose_history_time(connection: SigningConnection, newest: int, clock: float) -> int:
+    """The time for a change that is made now. It is after the `newest` change, even if the database's `clock` has gone back.
+    From now on, the signer uses that clock too.
+    """
+    connection.signer.use_database_clock(clock)
+    now = read_database_microseconds(connection) if connection.dialect.name == "sqlite" else int(clock * 1_000_000)
+    host = connection.signer.state.host
+    return next_history_time(now, int(host.earliest_database_time * 1_000_000), newest, is_paused=host.is_expiry_paused)
 
 
 def read_next_history_time(connection: SigningConnection) -> int:
-    """The time for a change that is made now. It is after all earlier changes, even if the database's clock has gone back."""
-    if connection.dialect.name == "sqlite":
-        newest, clock = connection.execute(_NEWEST_TIME).scalar_one(), read_database_microseconds(connection)
-    else:
-        newest, seconds = connection.execute(select(_NEWEST_TIME.scalar_subquery(), SQL_NOW_SECONDS["postgresql"])).one()
-        clock = int(seconds * 1_000_000)
-    host = connection.signer.state.host
-    return next_history_time(clock, int(host.earliest_database_time * 1_000_000), newest, is_paused=host.is_expiry_paused)
+    sql = f"SELECT ({NEWEST_TIME_SQL}), {SQL_NOW_SECONDS[connection.dialect.name].name}"
+    newest, clock = connection.exec_driver_sql(sql).one()
+    return choose_history_time(connection, newest, clock)
 
 
-def delete_old_versions(connection: Connection, ranges: Sequence[tuple[str, EntryKind, str, int, int]]) -> None:
-    """Each range is an application, a kind, a name, and the first and the last version."""
-    if ranges:
-        keys = ("of_application", "of_kind", "of_name", "first", "last")
-        connection.execute(_DELETE_OLD_VERSIONS, [dict(zip(keys, each, strict=True)) for each in ranges])
+def read_periods(connection: Connection, application: str, time: int = END_OF_TIME) -> Periods:
+    """See `find_periods`."""
+    definitions = select(t.history).filter_by(application=application, kind="application", name=application)
+    rows = connection.execute(definitions.where(t.history.c.action.in_(BEGINNING_ACTIONS)).order_by(t.history.c.version))
+    return find_periods(list(map(record_from_row, rows)), time)
+
+
+def is_in_periods(periods: Periods) -> ColumnElement[bool]:
+    # `+ 0` makes the database choose its index by the other conditions.
+    return or_(false(), *((t.history.c.at + 0).between(*each) for each in periods.spans))
+
+
+def delete_old_versions(rows: RowChanges, application: str, kind: EntryKind, name: str, first: int, last: int) -> None:
+    rows.delete(t.old_version, {"application": application, "kind": kind, "name": name, "version_from": first, "version_to": last})
+
+
+def record_to_row(record: ChangeRecord) -> dict[str, Any]:
+    row = record._asdict()
+    removed = row.pop("removed")
+    row["fields"] = _FIELD_SEPARATOR.join(_REMOVED_PREFIX + each if each in removed else each for each in record.fields)
+    return row
+
+
+def record_from_row(row: Row[Any]) -> ChangeRecord:
+    names = row.fields.split(_FIELD_SEPARATOR) if row.fields else []
+    return ChangeRecord(
+        **{name: getattr(row, name) for name in ChangeRecord._fields if name not in {"fields", "removed"}},
+        fields=tuple(each.removeprefix(_REMOVED_PREFIX) for each in names),
+        removed=tuple(each.removeprefix(_REMOVED_PREFIX) for each in names if each.startswith(_REMOVED_PREFIX)),
+    )
 
 
 class HistoryWriter:
-    """Create one for each application in a transaction. Do that after the lock, because it reads the clock."""
+    """Adds records and old versions to `rows`. Add the change itself to them too, and then send them.
 
-    def __init__(self, connection: SigningConnection, application: Application, author: Author) -> None:
+    Create it after the lock. `first_time` is the result of `read_next_history_time`, and `batch_size` the number of entries.
+    """
+
+    def __init__(
+        self, connection: SigningConnection, author: Author, first_time: int | None = None, *, batch_size: int = 1
+    ) -> None:
         self.connection = connection
-        self.application = application
+        self.rows = RowChanges()
         self._author = author
+        self._max_trimmed = max(1, MAX_TRIMMED_VERSIONS // max(1, batch_size))
         # Each record gets its own time, so that the times give the order of all changes.
-        self._times = itertools.count(read_next_history_time(connection))
+        self._times = itertools.count(read_next_history_time(connection) if first_time is None else first_time)
 
-    def record(self, kind: EntryKind, changes: Sequence[EntryChange], *, trim: bool = True) -> list[int]:
-        """Record the changes, and keep the versions that they replace. Returns the number of each new or deleted version. Without
-        `trim`, versions beyond the limits stay until the next change, or until the master removes them.
+    def next_time(self) -> int:
+        return next(self._times)
+
+    def record(
+        self, application: Application, kind: EntryKind, change: EntryChange, newest: NewestVersions, *, trim: bool = True
+    ) -> int:
+        """Record a change, and keep the version that it replaces. Returns the number of the new or deleted version. Without `trim`,
+        versions beyond the limits stay until the next change, or until the master removes them.
         """
-        if not changes:
-            return []
-        application, limits = self.application.name, limits_for(kind, self.application.history)
-        newest = read_newest_versions(self.connection, application, kind, [each.name for each in changes])
-        records, old_versions, obsolete, numbers = [], [], [], []
-        for change in changes:
-            known = newest[change.name]
-            replaced = change.current and number_of_current_version(change.current, *known)
-            number = self._number_after(kind, change, replaced, known)
-            oldest = oldest_kept_version(limits, number, 0 if change.action == "delete" else None)
-            if replaced >= oldest:
-                old_versions.append(self._old_version_row(kind, change, replaced))
-            if trim and known.kept and oldest > 1:
-                obsolete.append((application, kind, change.name, 1, oldest - 1))
-            if known.kept == number:  # an undelete makes it the current version again
-                obsolete.append((application, kind, change.name, number, number))
-            records.append(self._record_row(kind, change, number, replaced))
-            numbers.append(number)
-        delete_old_versions(self.connection, obsolete)
-        insert_rows(self.connection, t.old_version, old_versions)
-        insert_rows(self.connection, t.history, records)
-        return numbers
+        entry = application.name, kind, change.name
+        replaced = change.current and number_of_current_version(change.current, *newest)
+        number = _number_after(application.name, kind, change, replaced, newest)
+        oldest = oldest_kept_version(limits_for(kind, application.history), number, 0 if change.action == "delete" else None)
+        if trim and newest.kept and oldest > 1:
+            delete_old_versions(self.rows, *entry, min(oldest, newest.kept + 1) - self._max_trimmed, oldest - 1)
+        if newest.kept == number:  # an undelete makes it the current version again
+            delete_old_versions(self.rows, *entry, number, number)
+        if replaced >= oldest:
+            self._keep_old_version(*entry, replaced, change.content)
+        self.add_record(application.name, kind, change, number, replaced)
+        return number
 
-    def record_for_old_versions(self, kind: EntryKind, name: str, action: Action, versions: Collection[int]) -> None:
-        insert_rows(
-            self.connection, t.history, [self._record_row(kind, EntryChange(name, action), each, None) for each in versions]
+    def add_record(self, application: str, kind: EntryKind, change: EntryChange, version: int, replaced: int | None = None) -> None:
+        """Use this for a change that makes no version, such as a `destroy`."""
+        record = ChangeRecord(
+            application=application,
+            kind=kind,
+            name=change.name,
+            version=version,
+            at=self.next_time(),
+            action=change.action,
+            replaced=replaced,
+            restored=change.restored,
+            caller=self._author.caller,
+            server=self._author.server,
+            fields=tuple(change.fields),
+            removed=tuple(change.removed),
         )
+        self.rows.insert(t.history, record_to_row(record))
 
-    def replacing(self, kind: EntryKind, name: str, action: Action, entry: StoredEntry, fields: Sequence[str] = ()) -> EntryChange:
-        return EntryChange(name, action, entry.version, content_of_entry(self.connection, kind, self.application, entry), fields)
+    def _keep_old_version(self, application: str, kind: EntryKind, name: str, version: int, content: VersionContent | None) -> None:
+        keyring, key_id, sealed = self.connection.signer.keyring, None, None
+        if keyring is not None and content is not None:
+            key_id = keyring.current.id
+            sealed = seal_old_version(keyring, old_version_place(application, kind, name, version), content, os.urandom)
+        row = {"application": application, "kind": kind, "name": name, "version": version, "key_id": key_id, "envelope": sealed}
+        self.rows.insert(t.old_version, row)
 
-    def delete_entries(self, kind: EntryKind, entries: Mapping[str, StoredEntry]) -> list[int]:
-        """Move configurations or mappings into the history, and return their versions."""
-        if not entries:
-            return []
-        numbers = self.record(kind, [self.replacing(kind, name, "delete", entry) for name, entry in entries.items()])
-        delete_entry_rows(self.connection, kind, self.application.name, entries)
-        announce_changes(self.connection, *(Change(kind, self.application.name, name) for name in entries))
-        return numbers
 
-    def _number_after(self, kind: EntryKind, change: EntryChange, replaced: int, known: NewestVersions) -> int:
-        if change.action == "delete":
-            return replaced
-        if change.action != "undelete" or kind == "application":
-            return max(replaced, *known) + 1
-        if change.current or not change.restored == known.kept >= known.recorded:
-            raise VersionConflict(f"{self.application.name}/{change.name} was changed meanwhile", next_step="look at its history")
-        return known.kept
-
-    def _old_version_row(self, kind: EntryKind, change: EntryChange, version: int) -> dict[str, Any]:
-        keyring, key = self.connection.signer.keyring, (self.application.name, kind, change.name, version)
-        row = dict(zip(("application", "kind", "name", "version"), key, strict=True))
-        if keyring is None or change.content is None:
-            return row | {"key_id": None, "envelope": None}
-        sealed = seal_old_version(keyring, old_version_place(*key), change.content, os.urandom)
-        return row | {"key_id": keyring.current.id, "envelope": sealed}
-
-    def _record_row(self, kind: EntryKind, change: EntryChange, version: int, replaced: int | None) -> dict[str, Any]:
-        return {
-            "application": self.application.name,
-            "kind": kind,
-            "name": change.name,
-            "version": version,
-            "at": next(self._times),
-            "action": change.action,
-            "replaced": replaced,
-            "restored": change.restored,
-            "caller": self._author.caller,
-            "server": self._author.server,
-            "fields": FIELD_SEPARATOR.join(change.fields),
-        }
+def _number_after(application: str, kind: EntryKind, change: EntryChange, replaced: int, newest: NewestVersions) -> int:
+    if change.action == "delete":
+        return replaced
+    if change.action != "undelete" or kind == "application":
+        return max(replaced, *newest) + 1
+    if change.current or not change.restored == newest.kept >= newest.recorded:
+        raise VersionConflict(f"{application}/{change.name} was changed meanwhile", next_step="look at its history")
+    return newest.kept

@@ -5,9 +5,10 @@ from contextlib import contextmanager
 from itertools import groupby
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Table, select, text, tuple_
+from sqlalchemy import ColumnElement, Connection, Table, select, tuple_
 
-from ssod.db.database import Database
+from ssod.db.bulk import is_any_pair
+from ssod.db.database import FORCE_INDEX_SCAN_SQL, Database
 from ssod.db.signing.connection import SigningConnection
 
 # The primary key of a row. The next part begins after it.
@@ -17,22 +18,13 @@ KeyedRow = tuple[Key, Any]
 # Read this many rows of values at a time, because a value may be large.
 VALUE_ROWS_PER_FETCH = 50
 
-# Make PostgreSQL use the index. Until it has analysed a table, it only guesses the number of rows, and could read and sort all data
-# of an application to return a few rows. JIT is also switched off: with these settings, PostgreSQL would compile each statement,
-# which takes longer.
-_FORCE_INDEX_SCAN_SQL = text(
-    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
-    " set_config('enable_sort', 'off', true), set_config('enable_hashjoin', 'off', true),"
-    " set_config('enable_mergejoin', 'off', true), set_config('jit', 'off', true)"
-)
-
 
 @contextmanager
 def index_scan_transaction(database: Database) -> Iterator[SigningConnection]:
     """A transaction in which PostgreSQL uses an index to find and sort rows."""
     with database.transaction() as connection:
         if connection.dialect.name == "postgresql":
-            connection.execute(_FORCE_INDEX_SCAN_SQL)
+            connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
         yield connection
 
 
@@ -52,15 +44,10 @@ def read_rows_after_key(
 
 
 def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key]) -> Iterator[Any]:
-    """The rows whose primary keys begin with these two parts. SQLite cannot use an index to search for pairs, so use one query for
-    each first part.
-    """
+    """The rows whose primary keys begin with these two parts."""
     first, second, *_ = table.primary_key.columns
-    groups: dict[str, list[str]] = {}
-    for key in keys:
-        groups.setdefault(key[0], []).append(key[1])
-    for value, others in groups.items():
-        yield from connection.execute(select(table).where(first == value, second.in_(others)))
+    if wanted := list(keys):
+        yield from connection.execute(select(table).where(is_any_pair(connection, first, second, wanted)))
 
 
 def attach_field_values(

@@ -229,6 +229,14 @@ class UnitCredential(NamedTuple):
     config: str
     field: str
 
+    @property
+    def name(self) -> str:
+        return f"{self.unit}/{self.credential}"
+
+    @property
+    def source(self) -> str:
+        return f"{self.config}/{self.field}"
+
 
 class ConfigEntry(NamedTuple):
     """A configuration in a list, without values."""
@@ -279,11 +287,8 @@ class EncryptedMapping(NamedTuple):
 
 class MappingChange(NamedTuple):
     """A new state of a mapping. `mapping.version` is the version that it replaces. `envelopes` has the new encrypted values, or is
-    None if they stay as they are. For the history, `fields` names what changes, and `restored` the old version that comes back.
+    None if they stay as they are.
     """
 
     mapping: Mapping
     envelopes: dict[str, bytes] | None
-    fields: tuple[str, ...] = ()
-    restored: int | None = None
-    is_undelete: bool = False

@@ -6,11 +6,12 @@ from collections import Counter
 from collections.abc import Mapping
 from functools import partial
 
-from ssod.applications.ciphertexts import PlaceOfField, diff_fields
-from ssod.applications.plan import describe_application_changes
+from ssod.applications.ciphertexts import PlaceOfField
+from ssod.applications.plan import describe_application_changes, describe_long_lists
 from ssod.common.pacing import yield_periodically
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
+from ssod.core.history import diff_fields
 from ssod.errors import Rejected
 from ssod.export.import_repository import ReplacedRows, StoreRows
 from ssod.export.rows import config_label, mapping_label, unit_credential_label
@@ -29,7 +30,7 @@ class ImportComparison:
         self._keyring = keyring
         self._conditions = conditions
         self.new = StoreRows.empty()
-        self.different = ReplacedRows(StoreRows.empty(), existing, {})
+        self.different = ReplacedRows(StoreRows.empty(), existing)
         self.replacements: list[Replacement] = []
         self.unchanged: Counter[str] = Counter()
 
@@ -55,6 +56,7 @@ class ImportComparison:
             if stored is None:
                 new.applications.append(application)
             elif self._differs("applications", f"application {stored.name}", describe_application_changes(stored, application)):
+                self._conditions += describe_long_lists(stored, application)
                 different.rows.applications.append(application._replace(created_at=stored.created_at))
 
     def _compare_roles(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
@@ -93,7 +95,6 @@ class ImportComparison:
             if self._differs("mappings", label, [sentence for _, sentence in changes]):
                 sealed = owned.sealed._replace(mapping=mapping._replace(version=stored.mapping.version))
                 different.rows.mappings.append(owned._replace(sealed=sealed))
-                different.changed_mapping_fields[key] = tuple(name for name, _ in changes)
 
     def _compare_unit_credentials(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {(each.unit, each.credential): each for each in self._existing.unit_credentials}

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from ssod.access.repository import read_role_members
+from ssod.applications.config_repository import config_from_row
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, read_applications
 from ssod.db.database import Repository
@@ -14,7 +15,7 @@ from ssod.db.pagination import Key, index_scan_transaction, read_rows_after_key
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import inspect_rows
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, Columns, SignedTable
-from ssod.export.import_repository import StoreRows, application_mapping_from_row, config_from_row
+from ssod.export.import_repository import StoreRows, application_mapping_from_row
 from ssod.unit_credentials.repository import valid_grants
 
 # A page ends when its encrypted values have more than this size (bytes).

@@ -9,38 +9,33 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, select
+from sqlalchemy import Connection, exists, or_, select
 
 from ssod.access.repository import read_role_members, write_role_members
-from ssod.applications.config_repository import WriteOptions, write_config
+from ssod.applications.config_repository import config_from_row
+from ssod.applications.definition_writer import changed_properties, insert_applications, replace_definitions
 from ssod.applications.plan import describe_data_losses
-from ssod.applications.repository import (
-    changed_properties,
-    count_application_data,
-    insert_application,
-    lock_and_require_current_key,
-    removed_fields,
-    replace_definition,
-)
-from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES, read_envelope_key_id
-from ssod.core.history import UNKNOWN_AUTHOR, Author
-from ssod.core.mappings import requires_unique_external_ids
+from ssod.applications.repository import count_application_data, removed_fields
+from ssod.core.crypto.envelope import cut_key_id
+from ssod.core.history import UNKNOWN_AUTHOR, Author, EntryKind
 from ssod.core.rights import RowId
 from ssod.db import schema as t
-from ssod.db.applications import read_applications
-from ssod.db.bulk import insert_rows
-from ssod.db.changes import Change, announce_changes
-from ssod.db.clock import as_utc
+from ssod.db.applications import ApplicationCache, read_applications
+from ssod.db.bulk import is_any_pair
+from ssod.db.changes import Change
 from ssod.db.database import Repository
-from ssod.db.history import EntryChange, HistoryWriter
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, write_entries
+from ssod.db.grant_writer import add_grant, grant_from_row
+from ssod.db.history import HistoryWriter
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
-from ssod.db.records import Application, ConfigRecord, EncryptedMapping, MappingChange, UnitCredential
+from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import read_row_with_values
 from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
 from ssod.errors import VersionConflict
-from ssod.mappings.repository import mapping_from_row, mapping_to_row, write_mappings
-from ssod.unit_credentials.repository import grant_from_row, lock_grant_row, write_grant
+from ssod.mappings.repository import attributes_of, mapping_from_row, release_accounts
+
+_ENTRY_KINDS: tuple[EntryKind, ...] = ("config", "mapping")
 
 
 class MappingWithApplication(NamedTuple):
@@ -77,12 +72,11 @@ class StoreRows(NamedTuple):
 
 class ReplacedRows(NamedTuple):
     """`rows` replace stored ones. Each configuration and mapping has the version that it replaces. `before` is the result of
-    `find_existing`. `changed_mapping_fields` says what changes in each mapping, by application and principal.
+    `find_existing`.
     """
 
     rows: StoreRows
     before: StoreRows
-    changed_mapping_fields: dict[tuple[str, str], tuple[str, ...]]
 
 
 class NewVersion(NamedTuple):
@@ -109,12 +103,8 @@ def _read_with_values(
         yield row._mapping, values[row_id]
 
 
-def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
-    return ConfigRecord(row["application"], row["name"], row["version"], as_utc(row["updated_at"]), envelopes)
-
-
 def application_mapping_from_row(row: Columns, envelopes: dict[str, bytes]) -> MappingWithApplication:
-    mapping = mapping_from_row(row, {field: each[1:ENVELOPE_HEADER_BYTES] for field, each in envelopes.items()})
+    mapping = mapping_from_row(row, {field: cut_key_id(each) for field, each in envelopes.items()})
     return MappingWithApplication(row["application"], EncryptedMapping(mapping, envelopes))
 
 
@@ -133,7 +123,7 @@ class ImportRepository(Repository):
                 read_role_members(connection),
                 [config_from_row(*each) for each in _read_with_values(connection, CONFIGS, configs)],
                 [application_mapping_from_row(*each) for each in _read_with_values(connection, MAPPINGS, mappings)],
-                list(map(grant_from_row, grants)),
+                [grant_from_row(row._mapping) for row in grants],
             )
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
@@ -169,34 +159,32 @@ class ImportRepository(Repository):
         the secret is the current one (promise 6 in docs/internals/architecture.md). Raises StaleMasterSecret. Raises
         VersionConflict if a new row exists now, or if an application or a row to replace has changed.
         """
-        replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty(), {})
-        with self._database.transaction() as connection:
+        replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty())
+        with self._database.write_transaction() as connection:
             connection.signer.require_keyring()
             connection.signer.skip_unseen()
-            lock_and_require_current_key(connection, key_id)
-            applications: dict[str, Application] = {}
             for part in (rows, replaced.rows):
-                found = read_applications(connection, part.application_names())
-                _require_applications_unchanged(part, found, checked_applications)
-                applications |= {each.name: each for each in found}
-            if _find_data_losses(connection, replaced):
+                _require_applications_unchanged(part, read_applications(connection, part.application_names()), checked_applications)
+            if _would_lose_data(connection, replaced):
                 raise _changed_meanwhile("the data of an application")
-            versions = []
-            for each in replaced.rows.applications:
-                before, applications[each.name] = applications[each.name], replace_definition(connection, each, author)
-                versions.append(NewVersion(each.name, applications[each.name].version, changed_properties(before, each)))
-            applications |= {each.name: insert_application(connection, each, author) for each in rows.applications}
-            members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
-            _insert_signed(connection, ROLE_MEMBERS, members)
-            for name in sorted(rows.names_with_data() | replaced.rows.names_with_data()):
-                history = HistoryWriter(connection, applications[name], author)
-                # Replace first, because a new mapping may take the account that a replaced one gives up.
-                versions += _replace_data(history, replaced, key_id, now)
-                _insert_configs(history, [each for each in rows.configs if each.application == name], key_id, now)
-                _insert_mappings(history, [each.sealed for each in rows.mappings if each.application == name], key_id, now)
-            _insert_signed(connection, UNIT_GRANTS, [unit._asdict() for unit in rows.unit_credentials])
-            _replace_roles_and_grants(connection, replaced)
-            announce_changes(connection, *_import_change_events(rows))
+            before = {each.name: each for each in replaced.before.applications}
+            versions = [
+                NewVersion(each.name, each.version, changed_properties(before[each.name], each))
+                for each in replace_definitions(connection, replaced.rows.applications, author)
+            ]
+            insert_applications(connection, rows.applications, author)
+            release_accounts(connection, [(each.application, each.sealed.mapping.principal) for each in replaced.rows.mappings])
+            for kind in _ENTRY_KINDS:
+                replacements = _entry_writes(kind, replaced.rows, is_new=False)
+                writes = replacements + _entry_writes(kind, rows, is_new=True)
+                written = write_entries(
+                    connection, kind, writes, WriteContext(key_id=key_id, author=author, now=now), ApplicationCache()
+                )
+                versions += [
+                    NewVersion(f"{write.application}/{write.name}", each.version, each.changed_names)
+                    for write, each in zip(replacements, written, strict=False)
+                ]
+            _write_roles_and_grants(connection, rows, replaced, author)
             return versions
 
 
@@ -218,37 +206,56 @@ def _find_data_losses(connection: Connection, replaced: ReplacedRows) -> list[st
     return sentences
 
 
-def _replace_data(history: HistoryWriter, replaced: ReplacedRows, key_id: bytes | None, now: datetime) -> list[NewVersion]:
-    """Replace the configurations and mappings of one application."""
-    name, versions = history.application.name, []
-    for config in replaced.rows.configs:
-        if config.application == name:
-            written = write_config(history, config._replace(updated_at=now), key_id, WriteOptions(if_version=config.version))
-            versions.append(NewVersion(f"{name}/{config.name}", written.version, written.changes.names))
-    changes = [
-        MappingChange(
-            mapping._replace(key_ids={field: read_envelope_key_id(each) for field, each in envelopes.items()}),
-            envelopes,
-            fields=replaced.changed_mapping_fields[name, mapping.principal],
+def _would_lose_data(connection: Connection, replaced: ReplacedRows) -> bool:
+    """Like `_find_data_losses`, but it counts nothing, and its number of statements is constant."""
+    stored = {each.name: each for each in replaced.before.applications}
+    pairs = [(stored[each.name], each) for each in replaced.rows.applications]
+    if any(desired.history.at_least(before.history) != desired.history for before, desired in pairs):
+        return True
+    retyped = [before.name for before, desired in pairs if before.type != desired.type]
+    removed = [(before.name, field) for before, desired in pairs for field in removed_fields(before, desired)]
+    found = [exists().where(each.c.application.in_(retyped)) for each in (t.config, t.mapping, t.unit_credential) if retyped]
+    for each in (t.config_value, t.mapping_value, t.unit_credential) if removed else ():
+        found.append(exists().where(is_any_pair(connection, each.c.application, each.c.field, removed)))
+    return bool(found and connection.scalar(select(or_(*found))))
+
+
+def _entry_writes(kind: EntryKind, rows: StoreRows, *, is_new: bool) -> list[EntryWrite]:
+    if kind == "config":
+        entries = [(each.application, each.name, each.version, each.envelopes, dict[str, Any]()) for each in rows.configs]
+    else:
+        entries = [(owner, each.principal, each.version, values, attributes_of(each)) for owner, (each, values) in rows.mappings]
+    return [
+        EntryWrite(
+            application=application,
+            name=name,
+            envelopes=envelopes,
+            options=WriteOptions(if_version=0 if is_new else version),
+            attributes=attributes,
         )
-        for application, (mapping, envelopes) in replaced.rows.mappings
-        if application == name
+        for application, name, version, envelopes, attributes in entries
     ]
-    if changes:
-        numbers = write_mappings(history, changes, now)
-        versions += [NewVersion(f"{name}/{c.mapping.principal}", n, c.fields) for c, n in zip(changes, numbers, strict=True)]
-    return versions
 
 
-def _replace_roles_and_grants(connection: SigningConnection, replaced: ReplacedRows) -> None:
+def _write_roles_and_grants(connection: SigningConnection, new: StoreRows, replaced: ReplacedRows, author: Author) -> None:
     for role, members in replaced.rows.roles.items():
         if write_role_members(connection, role, members) != replaced.before.roles[role]:
             raise _changed_meanwhile(f"role {role}")
-    for grant in replaced.rows.unit_credentials:
-        row = lock_grant_row(connection, grant)
-        if row is None or grant_from_row(row) not in replaced.before.unit_credentials:
+    history, grants = HistoryWriter(connection, author), replaced.rows.unit_credentials
+    for role, members in new.roles.items():
+        for each in sorted(members):
+            history.rows.insert(t.role_member, connection.signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}))
+        history.rows.announce(Change("role", name=role))
+    for grant in new.unit_credentials:
+        add_grant(history, grant, None)
+    rows = read_rows_by_keys(connection, t.unit_credential, [(each.unit, each.credential) for each in grants])
+    stored, expected = {(row.unit, row.credential): row._mapping for row in rows}, set(replaced.before.unit_credentials)
+    for grant in grants:
+        row = stored.get((grant.unit, grant.credential))
+        if row is None or grant_from_row(row) not in expected:
             raise _changed_meanwhile(f"credential {grant.credential} of unit {grant.unit}")
-        write_grant(connection, grant, row)
+        add_grant(history, grant, row)
+    history.rows.send(connection)
 
 
 def _require_applications_unchanged(
@@ -267,47 +274,3 @@ def _require_applications_unchanged(
             f"application {deleted[0]} is being deleted",
             next_step=f"complete that first: `ssoctl application delete {deleted[0]} --with-data`",
         )
-
-
-def _insert_signed(connection: SigningConnection, table: SignedTable, rows: list[dict[str, Any]]) -> None:
-    insert_rows(connection, table.table, [connection.signer.sign(table, row) for row in rows])
-
-
-def _insert_configs(history: HistoryWriter, configs: Sequence[ConfigRecord], key_id: bytes | None, now: datetime) -> None:
-    connection, sign = history.connection, history.connection.signer.sign
-    versions = history.record("config", [EntryChange(c.name, "create", fields=sorted(c.envelopes)) for c in configs])
-    rows = [
-        sign(CONFIGS, {"application": c.application, "name": c.name, "version": version, "updated_at": now}, None, c.envelopes)
-        for c, version in zip(configs, versions, strict=True)
-    ]
-    values = [
-        {"application": c.application, "name": c.name, "field": field, "key_id": key_id, "envelope": envelope}
-        for c in configs
-        for field, envelope in c.envelopes.items()
-    ]
-    insert_rows(connection, t.config, rows)
-    insert_rows(connection, t.config_value, values)
-
-
-def _insert_mappings(history: HistoryWriter, mappings: Sequence[EncryptedMapping], key_id: bytes | None, now: datetime) -> None:
-    connection, sign, application = history.connection, history.connection.signer.sign, history.application.name
-    exclusive = requires_unique_external_ids(history.application.type)
-    versions = history.record("mapping", [EntryChange(m.mapping.principal, "create", fields=sorted(m.envelopes)) for m in mappings])
-    rows = [
-        sign(MAPPINGS, mapping_to_row(application, sealed.mapping, version, now, exclusive=exclusive), values=sealed.envelopes)
-        for sealed, version in zip(mappings, versions, strict=True)
-    ]
-    values = [
-        {"application": application, "principal": sealed.mapping.principal, "field": field, "key_id": key_id, "envelope": envelope}
-        for sealed in mappings
-        for field, envelope in sealed.envelopes.items()
-    ]
-    insert_rows(connection, t.mapping, rows)
-    insert_rows(connection, t.mapping_value, values)
-
-
-def _import_change_events(rows: StoreRows) -> Iterator[Change]:
-    yield from (Change("role", name=role) for role in rows.roles)
-    yield from (Change("config", config.application, config.name) for config in rows.configs)
-    yield from (Change("mapping", owned.application, owned.sealed.mapping.principal) for owned in rows.mappings)
-    yield from (Change("unit-credential", unit.application, f"{unit.unit}/{unit.credential}") for unit in rows.unit_credentials)

@@ -4,6 +4,7 @@ Each page is a request and a transaction. An interrupted rollback can be run aga
 """
 
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
 
@@ -11,7 +12,7 @@ from ssod.access.authorizer import Permit
 from ssod.applications.service import ApplicationService
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
-from ssod.core.history import ChangeRecord, EntryKind
+from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
 from ssod.core.restore import GAP_IN_HISTORY, target_at_time, target_of_undelete
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, UnitCredential
@@ -19,17 +20,18 @@ from ssod.errors import (
     ApplicationNotFound,
     InvalidValue,
     RollbackRefused,
+    UnitCredentialNotFound,
     UnitCredentialTaken,
 )
+from ssod.history.grant_plan import GrantFacts, GrantPlan, plan_grants
 from ssod.history.restore_repository import RestoreRepository
-from ssod.history.restorer import NOUNS, RestoredEntry, Restorer
+from ssod.history.restorer import RestoredEntry, Restorer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType
 from ssod.schemas.base import format_precise_timestamp
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
-# A transaction writes configurations one by one, and mappings together.
-PAGE_ENTRIES: dict[EntryKind, int] = {"config": 100, "mapping": 500}
+PAGE_ENTRIES = 500
 MAX_LISTED_GAPS = 100
 
 
@@ -71,8 +73,9 @@ class ApplicationRollback(ServiceBase):
 
     async def _run_page(self, call: Call, name: str, time: int | None, after: str | None, *, dry_run: bool) -> RollbackPage:
         stored = await self._applications.find(name)
-        # Only environment-wide roles may touch a deleted application, or an earlier one with the same name.
+        # Only environment-wide roles may touch a deleted application, or another one with the same name.
         is_own = stored is not None and not stored.deleting and time is not None and time >= stored.created_at
+        is_own = is_own and (await self._executor(self._repository.read_periods, name)).include(time or 0)
         permit = self._authorizer.authorize(call, "change configuration" if is_own else "change application", stored, audit="later")
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
         records = await self._executor(self._repository.list_definition_changes, name)
@@ -86,6 +89,8 @@ class ApplicationRollback(ServiceBase):
         application = goal.definition if dry_run and goal.definition else stored and stored.visible_to_callers
         if application is None:
             raise RollbackRefused(f"application {name} was deleted meanwhile", next_step="run it again")
+        if goal.definition is not None and goal.definition.created_at != application.created_at:
+            raise RollbackRefused(f"another application has the name {name} now", next_step="run it again from the beginning")
         return await self._restore_entries(permit, application, goal, _parse_cursor(after), dry_run=dry_run)
 
     async def _goal_at(self, name: str, stored: Application | None, records: Sequence[ChangeRecord], time: int) -> _Goal:
@@ -140,39 +145,64 @@ class ApplicationRollback(ServiceBase):
     async def _restore_definition(
         self, call: Call, permit: Permit, name: str, stored: Application | None, goal: _Goal, *, dry_run: bool
     ) -> RollbackPage:
-        changes, problems, application = [], [], goal.definition or stored
+        changes, application = [], goal.definition or stored
         assert application is not None  # noqa: S101  for the type checker: a deleted application has a definition
         if goal.definition is not None:
             plan = await self._applications.restore(call, stored, goal.definition, dry_run=dry_run)
             changes = [*plan.changes, *plan.destroys]
-        present = {(each.unit, each.credential) for each in await self._executor(self._grants.list_grants, name)}
-        if stored is not None and stored.created_at != application.created_at:
-            present.clear()  # in a dry run, these grants are still there
-        fields = {field.name for field in application.fields}
-        for grant in goal.grants:
-            if (grant.unit, grant.credential) in present or grant.field not in fields:
-                continue
-            present.add((grant.unit, grant.credential))
-            if not dry_run:
-                permit.audit("change unit credential", f"{name}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}")
-            try:
-                await self._executor(self._grants.put, grant, dry_run=dry_run)
-                changes.append(f"unit {grant.unit} gets {grant.config}/{grant.field} as {grant.credential} again")
-            except UnitCredentialTaken as error:
-                problems.append(error.detail)
+        # In a dry run, the grants that the new definition deletes are still there.
+        is_replaced = stored is not None and (stored.created_at, stored.type) != (application.created_at, application.type)
+        grants = await self._plan_grants(application, goal, is_replaced=dry_run and is_replaced)
+        changes += await self._apply_grants(permit, grants, dry_run=dry_run)
+        problems = grants.problems
         kind = _kind_of_entries(application)
         if not goal.is_undelete:
             gaps = await self._executor(self._repository.list_unrecorded_changes, name, kind, goal.time, MAX_LISTED_GAPS)
-            problems += [f"{NOUNS[kind]} {each}: {GAP_IN_HISTORY}" for each in gaps]
+            problems += [f"{ENTRY_NOUNS[kind]} {each}: {GAP_IN_HISTORY}" for each in gaps]
             problems += ["more entries may have such a gap"] if len(gaps) == MAX_LISTED_GAPS else []
         return RollbackPage(changes, problems, [], _format_cursor(""))
+
+    async def _plan_grants(self, application: Application, goal: _Goal, *, is_replaced: bool) -> GrantPlan:
+        fields = {field.name for field in application.fields}
+        present = [] if is_replaced else await self._executor(self._grants.list_grants, application.name)
+        first_changes, signed_later = dict[str, ChangeRecord](), set[str]()
+        if not goal.is_undelete:
+            first_changes, signed_later = await self._executor(self._repository.find_grant_changes, application.name, goal.time)
+        facts = GrantFacts(
+            present=[each for each in present if each.field in fields],
+            saved=[each for each in goal.grants if each.field in fields],
+            first_changes=first_changes,
+            signed_later=signed_later,
+        )
+        return plan_grants(facts)
+
+    async def _apply_grants(self, permit: Permit, plan: GrantPlan, *, dry_run: bool) -> list[str]:
+        """Returns what it has done. Adds to the problems of the plan."""
+        author, changes = self._author(permit), []
+        for grant in plan.remove:
+            if not dry_run:
+                permit.audit("delete unit credential", f"{grant.application}: {grant.credential} of {grant.unit}")
+                with suppress(UnitCredentialNotFound):
+                    await self._executor(
+                        self._grants.delete, grant.application, grant.unit, grant.credential, author, dry_run=False
+                    )
+            changes.append(f"unit {grant.unit} no longer gets {grant.source} as {grant.credential}")
+        for grant in plan.restore:
+            if not dry_run:
+                permit.audit("change unit credential", f"{grant.application}/{grant.source}: {grant.credential} of {grant.unit}")
+            try:
+                await self._executor(self._grants.put, grant, author, dry_run=dry_run, is_undelete=True)
+                changes.append(f"unit {grant.unit} gets {grant.source} as {grant.credential} again")
+            except UnitCredentialTaken as error:
+                plan.problems.append(error.detail)
+        return changes
 
     async def _restore_entries(
         self, permit: Permit, application: Application, goal: _Goal, after: str, *, dry_run: bool
     ) -> RollbackPage:
         kind = _kind_of_entries(application)
         changed = await self._executor(
-            self._repository.list_changed_entries, application.name, kind, goal.time, after, PAGE_ENTRIES[kind]
+            self._repository.list_changed_entries, application.name, kind, goal.time, after, PAGE_ENTRIES
         )
         found = (target_of_undelete(each) if goal.is_undelete else target_at_time(each, goal.time) for each in changed)
         targets = [each for each in found if each is not None]

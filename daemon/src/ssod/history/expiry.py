@@ -2,12 +2,20 @@
 
 from collections.abc import Iterator
 from datetime import datetime
-from typing import Any
+from typing import Any, get_args
 
-from sqlalchemy import bindparam, case, delete, func, select, tuple_
+from sqlalchemy import case, func, select, tuple_
 
 from ssod.core.ha.state import Mastership
-from ssod.core.history import DEFAULT_HISTORY_LIMITS, HistoryLimits, change_records_expire_before, limits_for, oldest_kept_version
+from ssod.core.history import (
+    DEFAULT_HISTORY_LIMITS,
+    Action,
+    HistoryLimits,
+    change_records_expire_before,
+    limits_for,
+    oldest_kept_version,
+)
+from ssod.core.namesakes import BEGINNING_ACTIONS
 from ssod.db import schema as t
 from ssod.db.applications import read_applications_for_policy
 from ssod.db.clock import to_microseconds
@@ -16,6 +24,7 @@ from ssod.db.environment import lock_environment
 from ssod.db.expiry import read_expiry_time
 from ssod.db.history import delete_old_versions, read_newest_versions
 from ssod.db.pagination import index_scan_transaction
+from ssod.db.row_changes import RowChanges
 from ssod.db.signing.connection import SigningConnection
 from ssod.errors import DatabaseUnavailable
 from ssod.history.repository import Entry, read_old_definition
@@ -46,7 +55,7 @@ _OLDEST_KEPT_VERSION = (
     .order_by(_OLD.version)
     .limit(1)
 ).scalar_subquery()
-# The entries that have ever been replaced or deleted.
+# The entries that have ever been replaced or deleted, and the grants (db/grant_writer.py).
 _ENTRIES_QUERY = (
     select(
         *_ENTRY_COLUMNS,
@@ -58,12 +67,7 @@ _ENTRIES_QUERY = (
         _OLDEST_KEPT_VERSION.label("oldest_kept"),
     )
     .group_by(*_ENTRY_COLUMNS)
-    .having(func.max(_H.replaced) > 0)
-)
-_DELETE_RECORDS = (
-    delete(t.history)
-    .filter_by(application=bindparam("of_application"), kind=bindparam("of_kind"), name=bindparam("of_name"))
-    .where(_H.version < bindparam("before_version"), _H.at < bindparam("before_time"))
+    .having((func.max(_H.replaced) > 0) | ((_H.kind == "application") & (_H.name != _H.application)))
 )
 
 
@@ -71,9 +75,28 @@ def _read_limits(connection: SigningConnection, names: set[str]) -> Iterator[tup
     """Leaves out an application whose row is rejected, because its real limits are unknown. A deleted one keeps its limits."""
     applications = read_applications_for_policy(connection, names)
     yield from ((each.name, each.history) for each in applications if each.rejected is None)
-    for name in names - {each.name for each in applications}:
-        old = read_old_definition(connection, name, read_newest_versions(connection, name, "application", [name])[name].kept)
+    deleted = [(name, name) for name in names - {each.name for each in applications}]
+    for (name, _), newest in read_newest_versions(connection, "application", deleted).items() if deleted else ():
+        old = read_old_definition(connection, name, newest.kept)
         yield name, old.application.history if old is not None else DEFAULT_HISTORY_LIMITS
+
+
+def _add_expired(expired: RowChanges, found: Any, limits: HistoryLimits, now: int) -> None:
+    """`found` is a row of _ENTRIES_QUERY."""
+    before = change_records_expire_before(limits, now)
+    records = {"application": found.application, "kind": found.kind, "name": found.name, "at_to": before - 1}
+    if found.kind == "application" and found.name != found.application:
+        if found.first_at < before:
+            expired.delete(t.history, records)
+        return
+    newest = max(found.newest_recorded, found.current or 0)
+    oldest = oldest_kept_version(limits, newest, max(0, now - found.changed_at) if found.current is None else None)
+    if found.oldest_kept is not None and found.oldest_kept < oldest:
+        delete_old_versions(expired, found.application, found.kind, found.name, 1, oldest - 1)
+    version = min(oldest, found.newest_recorded)
+    if found.oldest_recorded < version and found.first_at < before:
+        for action in set(get_args(Action)).difference(BEGINNING_ACTIONS if found.kind == "application" else ()):
+            expired.delete(t.history, records | {"version_to": version - 1, "action": action})
 
 
 class ExpiryRepository(Repository):
@@ -87,24 +110,12 @@ class ExpiryRepository(Repository):
             ).first()
             entries = connection.execute(_ENTRIES_QUERY.where(*window, *([] if last is None else [key <= tuple_(*last)]))).all()
             limits = dict(_read_limits(connection, {each.application for each in entries})) if entries else {}
-            old_versions, records = [], list[dict[str, Any]]()
+            expired = RowChanges()
             for each in (each for each in entries if each.application in limits):
-                own = limits_for(each.kind, limits[each.application])
-                newest = max(each.newest_recorded, each.current or 0)
-                oldest = oldest_kept_version(own, newest, max(0, time - each.changed_at) if each.current is None else None)
-                if each.oldest_kept is not None and each.oldest_kept < oldest:
-                    old_versions.append((*each[:3], 1, oldest - 1))
-                before = {
-                    "before_version": min(oldest, each.newest_recorded),
-                    "before_time": change_records_expire_before(own, time),
-                }
-                if each.oldest_recorded < before["before_version"] and each.first_at < before["before_time"]:
-                    records.append({"of_application": each.application, "of_kind": each.kind, "of_name": each.name, **before})
-            if old_versions or records:
+                _add_expired(expired, each, limits_for(each.kind, limits[each.application]), time)
+            if expired:
                 lock_environment(connection, share=True)  # a writer removes old versions too, and in another order
-            delete_old_versions(connection, old_versions)
-            if records:
-                connection.execute(_DELETE_RECORDS, records)
+                expired.send(connection)
         return None if last is None else Entry(*last)
 
     def read_expiry_time(self, now: datetime) -> datetime:

@@ -2,12 +2,11 @@
 
 import hashlib
 from collections.abc import Collection, Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, Table, exists, select
 
-from ssod.applications.repository import read_live_application
-from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES
+from ssod.core.crypto.envelope import cut_key_id
 from ssod.core.crypto.old_version import VersionContent, old_version_place, open_old_version
 from ssod.core.history import (
     Action,
@@ -15,18 +14,18 @@ from ssod.core.history import (
     ChangeRecord,
     EntryKind,
     Version,
-    first_version_since,
     oldest_kept_version,
     summarize_versions,
 )
 from ssod.core.limits import MAX_HISTORY_VERSIONS
+from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_versions
 from ssod.db import schema as t
-from ssod.db.applications import parse_application
+from ssod.db.applications import parse_application, read_live_application
 from ssod.db.bulk import delete_and_return
 from ssod.db.database import Repository
-from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_entries
-from ssod.db.environment import lock_environment
-from ssod.db.history import FIELD_SEPARATOR, HistoryWriter, read_newest_versions
+from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries
+from ssod.db.entry_writer import delete_entries
+from ssod.db.history import EntryChange, EntryKey, HistoryWriter, is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, UnitCredential
 from ssod.db.signing.connection import SigningConnection
@@ -43,6 +42,10 @@ class Entry(NamedTuple):
     def __str__(self) -> str:
         return f"{self.application}/{self.name}"
 
+    @property
+    def key(self) -> EntryKey:
+        return self.application, self.name
+
     def in_table(self, table: Table) -> ColumnElement[bool]:
         return (table.c.application == self.application) & (table.c.kind == self.kind) & (table.c.name == self.name)
 
@@ -54,14 +57,10 @@ class OldDefinition(NamedTuple):
     grants: list[UnitCredential]
 
 
-def record_from_row(row: Any) -> ChangeRecord:
-    return ChangeRecord._make((*row[: len(ChangeRecord._fields) - 1], tuple(filter(None, row.fields.split(FIELD_SEPARATOR)))))
-
-
 def open_version(connection: SigningConnection, entry: Entry, version: int, envelope: bytes | None) -> VersionContent | None:
     """None if the version is unreadable. A pruned secret may be stolen, so a version under it could be forged."""
     signer = connection.signer
-    if envelope is None or signer.keyring is None or envelope[1:ENVELOPE_HEADER_BYTES] not in signer.state.signing_key_ids():
+    if envelope is None or signer.keyring is None or cut_key_id(envelope) not in signer.state.signing_key_ids():
         return None
     try:
         return open_old_version(signer.keyring, old_version_place(*entry, version), envelope)
@@ -90,11 +89,15 @@ def _read_current_version(connection: Connection, entry: Entry) -> int | None:
 
 
 class HistoryRepository(Repository):
-    def list_versions(self, application: Application, entry: Entry, since: int) -> list[Version]:
-        """The versions of a configuration or mapping, newest first. Leaves out those that were replaced before the time `since`."""
+    def read_own_periods(self, application: Application) -> Periods:
+        with self._database.read_only_connection() as connection:
+            return read_periods(connection, application.name).since(application.created_at)
+
+    def list_versions(self, application: Application, entry: Entry, periods: Periods) -> list[Version]:
+        """The versions of a configuration or mapping that belong to these periods, newest first."""
         with self._database.repeatable_read() as connection:  # otherwise, a write between these statements would look like a gap
             current = _read_current_version(connection, entry)
-            newest = max(current or 0, *read_newest_versions(connection, entry.application, entry.kind, [entry.name])[entry.name])
+            newest = max(current or 0, *read_newest_versions(connection, entry.kind, [entry.key])[entry.key])
             key_ids = connection.signer.state.signing_key_ids()
             stored = connection.execute(select(_OLD.version, _OLD.key_id).where(entry.in_table(t.old_version)))
             is_readable = {version: key_id in key_ids for version, key_id in stored}
@@ -103,9 +106,21 @@ class HistoryRepository(Repository):
             )
             rows = connection.execute(select(t.history).where(entry.in_table(t.history), _H.version >= oldest))
             records = sorted(map(record_from_row, rows), key=lambda each: each.at)
-        if since:
-            oldest = max(oldest, first_version_since(records, since, newest + 1))
-        return summarize_versions(records, is_readable, current, range(oldest, newest + 1))
+        if periods == ALL_TIMES:
+            return summarize_versions(records, is_readable, current, range(oldest, newest + 1))
+        own = select_own_versions(records, periods)
+        foreign = {each.version for each in records} - own
+        # A version without any record is from a server without history. It belongs to the application of the version before.
+        numbers = [each for each in range(max(oldest, min(own, default=newest + 1)), newest + 1) if each not in foreign]
+        return summarize_versions([each for each in records if periods.include(each.at)], is_readable, current, numbers)
+
+    def find_formerly_masked_fields(self, application: str) -> set[str]:
+        """The fields that are masked in an old definition."""
+        entry = Entry(application, "application", application)
+        with self._database.read_only_connection() as connection:
+            rows = connection.execute(select(_OLD.version, _OLD.envelope).where(entry.in_table(t.old_version)))
+            contents = [open_version(connection, entry, version, envelope) for version, envelope in rows]
+        return {field.name for each in contents if each for field in parse_application(each.attributes).fields if field.masked}
 
     def read_version(self, application: Application, entry: Entry, version: Version) -> VersionContent | None:
         """None if the version is unreadable, or gone by now."""
@@ -113,7 +128,7 @@ class HistoryRepository(Repository):
             if version.state == "current":
                 stored = read_entries(connection, entry.kind, entry.application, [entry.name]).get(entry.name)
                 if stored is not None and stored.version == version.number:
-                    return content_of_entry(connection, entry.kind, application, stored)
+                    return open_entry(connection.signer, entry.kind, application, stored).content
             return read_old_version(connection, entry, version.number)
 
     def find_same_values(
@@ -133,46 +148,53 @@ class HistoryRepository(Repository):
         wanted = set[bytes]().union(*(hashes.get(number, ()) for number in versions))
         return sorted(number for number, each in hashes.items() if number not in versions and each & wanted)
 
-    def list_changes(self, application: str | None, since: int, until: int, limit: int) -> list[ChangeRecord]:
-        """Up to `limit` changes between these times, newest first."""
-        query = select(t.history).where(_H.at.between(since, until)).order_by(_H.at.desc()).limit(limit)
+    def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
+        """Up to `limit` changes in these periods and not after `until`, newest first."""
+        since = min((first for first, _ in periods.spans), default=END_OF_TIME)
+        query = select(t.history).where(_H.at.between(since, until), is_in_periods(periods)).order_by(_H.at.desc()).limit(limit)
         with index_scan_transaction(self._database) as connection:
             rows = connection.execute(query if application is None else query.filter_by(application=application))
             return list(map(record_from_row, rows))
 
-    def list_deleted_configs(self, application: str, since: int) -> list[str]:
-        """The configurations that were deleted from the time `since` on, and still have an old version."""
+    def list_deleted_configs(self, application: str, periods: Periods) -> list[str]:
+        """The configurations that were deleted in these periods, and still have an old version."""
         is_live = exists().where(t.config.c.application == application, t.config.c.name == _OLD.name)
-        is_recent = exists().where(_H.application == application, _H.kind == "config", _H.name == _OLD.name, _H.at + 0 >= since)
+        is_recent = exists().where(_H.application == application, _H.kind == "config", _H.name == _OLD.name, is_in_periods(periods))
         query = select(_OLD.name).filter_by(application=application, kind="config").where(~is_live, is_recent).distinct()
         return sorted(row.name for row in self._database.fetch_all(query))
 
     def mark_old_versions(self, entry: Entry, action: Action, versions: Collection[int], author: Author) -> None:
         """Record that old versions are deleted, or undeleted. Leaves out those that are not stored."""
-        with self._database.transaction() as connection:
-            lock_environment(connection)
+        with self._database.write_transaction() as connection:
             stored = connection.scalars(select(_OLD.version).where(entry.in_table(t.old_version), _OLD.version.in_(versions))).all()
-            history = HistoryWriter(connection, read_live_application(connection, entry.application), author)
-            history.record_for_old_versions(entry.kind, entry.name, action, stored)
+            read_live_application(connection, entry.application)  # it may be deleted by now
+            _record_for_old_versions(connection, entry, action, stored, author)
 
     def destroy(self, entry: Entry, versions: Collection[int], author: Author, *, include_current: bool) -> list[int]:
         """Remove these versions for good, and return those that were stored. Raises VersionConflict if one of them is the current
         version, unless `include_current` allows to delete the entry.
         """
-        with self._database.transaction() as connection:
-            lock_environment(connection)
-            history = HistoryWriter(connection, read_live_application(connection, entry.application), author)
-            live = read_entries(connection, entry.kind, entry.application, [entry.name], lock=True)
+        with self._database.write_transaction() as connection:
+            application, current = read_live_application(connection, entry.application), _read_current_version(connection, entry)
             deleted = []
-            if live and live[entry.name].version in versions:
+            if current in versions:
                 if not include_current:
                     raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
-                deleted = history.delete_entries(entry.kind, live)
+                deleted = list(delete_entries(connection, entry.kind, application, {entry.name: current}, author).values())
             wanted = _OLD.version.in_([*versions, *deleted])
             removed = delete_and_return(connection, [_OLD.version], entry.in_table(t.old_version), wanted)
             destroyed = sorted({*(row.version for row in removed), *deleted})
-            history.record_for_old_versions(entry.kind, entry.name, "destroy", destroyed)
+            _record_for_old_versions(connection, entry, "destroy", destroyed, author)
             return destroyed
+
+
+def _record_for_old_versions(
+    connection: SigningConnection, entry: Entry, action: Action, versions: Collection[int], author: Author
+) -> None:
+    history = HistoryWriter(connection, author)
+    for each in versions:
+        history.add_record(entry.application, entry.kind, EntryChange(name=entry.name, action=action), each)
+    history.rows.send(connection)
 
 
 def _read_all_versions(
@@ -182,4 +204,4 @@ def _read_all_versions(
     for number in connection.scalars(select(_OLD.version).where(entry.in_table(t.old_version))).all():
         yield number, read_old_version(connection, entry, number)
     for stored in read_entries(connection, entry.kind, entry.application, [entry.name]).values():
-        yield stored.version, content_of_entry(connection, entry.kind, application, stored)
+        yield stored.version, open_entry(connection.signer, entry.kind, application, stored).content

@@ -6,15 +6,14 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, case, exists, func, select, update
+from sqlalchemy import ColumnElement, Connection, case, exists, func, select
 
 from ssod.applications.ciphertexts import encrypt_fields
-from ssod.applications.config_repository import WriteOptions, write_config
-from ssod.applications.repository import lock_and_require_current_key, read_live_application
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.history import Author, ChangeRecord, EntryKind
 from ssod.core.mappings import requires_unique_external_ids
+from ssod.core.namesakes import Periods
 from ssod.core.restore import (
     Candidate,
     ChangesSince,
@@ -22,22 +21,28 @@ from ssod.core.restore import (
     Step,
     Target,
     account_of,
+    other_spelling_of,
     plan_step,
+    skip_second_spellings,
     skip_taken_accounts,
     target_at_time,
 )
 from ssod.db import schema as t
+from ssod.db.applications import ApplicationCache, read_live_application
 from ssod.db.bulk import where_any_of
 from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
-from ssod.db.entries import ENTRY_TABLES, content_of_entry, name_column, read_entries, take_batch
-from ssod.db.history import HistoryWriter, read_newest_versions
+from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries, take_batch
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
+from ssod.db.grant_writer import grant_from_row
+from ssod.db.history import is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import Application, ConfigRecord, Mapping, MappingChange
+from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import VersionConflict
-from ssod.history.repository import Entry, OldDefinition, open_version, read_old_definition, record_from_row
-from ssod.mappings.repository import read_account_owners, write_mappings
+from ssod.history.repository import Entry, OldDefinition, open_version, read_old_definition
+from ssod.mappings.repository import read_account_owners, release_accounts
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
 
@@ -49,9 +54,10 @@ class RestorePlan(NamedTuple):
     released: list[str]
 
 
-def _changes_after(application: str, kind: EntryKind, time: int) -> ColumnElement[bool]:
-    # `+ 0` makes the database use the primary key, not the index of the times.
-    return (_H.application == application) & (_H.kind == kind) & (_H.at + 0 > time) & _H.replaced.is_not(None)
+def _changes_after(connection: Connection, application: str, kind: EntryKind, time: int) -> ColumnElement[bool]:
+    """Leaves out the changes of other applications with this name."""
+    periods = read_periods(connection, application, time).since(time + 1)
+    return (_H.application == application) & (_H.kind == kind) & is_in_periods(periods)
 
 
 def _read_changes_since(
@@ -64,11 +70,12 @@ def _read_changes_since(
         changes = same_entry.where(earlier.c.at + 0 <= time, earlier.c.replaced.is_not(None))
         return changes.order_by(earlier.c.version.desc(), earlier.c.at.desc()).limit(1).scalar_subquery()
 
-    by_own_user = func.max(case((_H.caller == _H.name, 1), else_=0))
+    # Like `normalize_principal`.
+    is_same_certificate = _H.name.startswith("certificate:") & (func.lower(_H.caller) == func.lower(_H.name))
+    by_own_user = func.max(case(((_H.caller == _H.name) | is_same_certificate, 1), else_=0))
+    changes = _changes_after(connection, application, kind, time) & _H.replaced.is_not(None)
     query = select(_H.name, func.min(_H.at), func.max(_H.at), last_before("action"), last_before("version"), by_own_user)
-    entries = connection.execute(
-        query.where(_changes_after(application, kind, time), names).group_by(_H.name).order_by(_H.name).limit(limit)
-    ).all()
+    entries = connection.execute(query.where(changes, names).group_by(_H.name).order_by(_H.name).limit(limit)).all()
     rows = connection.execute(select(t.history).where(_H.at.in_({at for each in entries for at in each[1:3]})))
     records = {(row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)}
     return [
@@ -80,8 +87,22 @@ def _read_changes_since(
 
 class RestoreRepository(Repository):
     def list_definition_changes(self, application: str) -> list[ChangeRecord]:
-        rows = self._database.fetch_all(select(t.history).where(_changes_after(application, "application", 0)))
+        rows = self._database.fetch_all(select(t.history).filter_by(application=application, kind="application", name=application))
         return sorted(map(record_from_row, rows), key=lambda each: (each.version, each.at))
+
+    def read_periods(self, application: str) -> Periods:
+        with self._database.read_only_connection() as connection:
+            return read_periods(connection, application)
+
+    def find_grant_changes(self, application: str, time: int) -> tuple[dict[str, ChangeRecord], set[str]]:
+        """Returns `first_changes` and `signed_later` of GrantFacts."""
+        with self._database.read_only_connection() as connection:
+            changes = _changes_after(connection, application, "application", time) & (_H.name != application)
+            rows = connection.execute(select(t.history).where(changes).order_by(_H.at.desc()))
+            first_changes = {row.name: record_from_row(row) for row in rows}
+            grants = connection.execute(select(t.unit_credential).filter_by(application=application)).mappings()
+            signatures = {grant_from_row(row).name: connection.signer.inspect(UNIT_GRANTS, row).signature for row in grants}
+        return first_changes, {name for name, each in signatures.items() if each is not None and each.signed_at > time}
 
     def read_definitions(self, application: str, versions: Collection[int]) -> dict[int, OldDefinition]:
         """Leaves out versions that are gone or unreadable."""
@@ -94,7 +115,11 @@ class RestoreRepository(Repository):
             return _read_changes_since(connection, application, kind, time, _H.name > after, limit)
 
     def has_changes_after(self, application: str, time: int) -> bool:
-        return bool(self._database.fetch_all(select(_H.at).where(_H.application == application, _H.at > time).limit(1)))
+        """Changes of grants do not count."""
+        changes = select(_H.at).where(
+            _H.application == application, _H.at > time, (_H.kind != "application") | (_H.name == application)
+        )
+        return bool(self._database.fetch_all(changes.limit(1)))
 
     def list_unrecorded_changes(self, application: str, kind: EntryKind, time: int, limit: int) -> list[str]:
         """Entries that only servers without history have written after this time."""
@@ -127,17 +152,23 @@ class RestoreRepository(Repository):
         destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted)
         with index_scan_transaction(self._database) as connection:
             steps = _plan_steps(connection, application, kind, targets, destination)
-            if kind != "mapping" or not requires_unique_external_ids(application.type):
+            if kind != "mapping":
                 return RestorePlan(steps, [])
-            owners = read_account_owners(connection, application.name, {account for step in steps if (account := account_of(step))})
-            others = set(owners.values()) - {step.name for step in steps}
-            moving: set[str] = set()
+            accounts = {
+                account for step in steps if (account := account_of(step)) and requires_unique_external_ids(application.type)
+            }
+            owners = read_account_owners(connection, application.name, accounts) if accounts else {}
+            spellings = {other for step in steps if (other := other_spelling_of(step))}
+            spellings = set(read_entries(connection, kind, application.name, spellings)) if spellings else set()
+            others = {*owners.values(), *spellings} - {step.name for step in steps}
+            theirs: list[Step] = []
             if time is not None and others:
                 # In a dry run, the earlier pages have not given their accounts back either.
                 pending = _H.name.in_(others) & (_H.name > ("" if dry_run else steps[-1].name))
                 changes = _read_changes_since(connection, application.name, kind, time, pending, len(others))
                 theirs = _plan_steps(connection, application, kind, [target_at_time(each, time) for each in changes], destination)
-                moving = {step.name for step in theirs if step.is_change}
+        moving = {step.name for step in theirs if step.is_change}
+        steps = skip_second_spellings(steps, spellings - {step.name for step in (*steps, *theirs) if step.action == "delete"})
         steps = skip_taken_accounts(steps, {account: owner for account, owner in owners.items() if owner not in moving})
         return RestorePlan(steps, [owner for step in steps if (owner := owners.get(account_of(step) or "")) and owner in moving])
 
@@ -147,32 +178,22 @@ class RestoreRepository(Repository):
         """Carry out the whole plan, or nothing. Returns the versions by name. Raises StaleMasterSecret, and VersionConflict if the
         application or an entry has changed since the plan.
         """
-        with index_scan_transaction(self._database) as connection:
-            lock_and_require_current_key(connection, keyring.current.id)
-            application = read_live_application(connection, planned_for.name)
-            deletions = {step.name: step.current for step in plan.steps if step.action == "delete"}
-            stored = read_entries(connection, kind, application.name, deletions, lock=True) if deletions else {}
-            if application.version != planned_for.version or {name: each.version for name, each in stored.items()} != deletions:
-                raise VersionConflict(f"application {application.name} was changed meanwhile", next_step="run it again")
-            history = HistoryWriter(connection, application, author)
-            versions = dict(zip(stored, history.delete_entries(kind, stored), strict=True))
-            if plan.released:
-                same = (_M.application == application.name) & _M.principal.in_(plan.released)
-                connection.execute(update(t.mapping).where(same).values(exclusive_id=None))
-            writes = [step for step in plan.steps if step.action in {"rollback", "undelete"}]
-            if len(_read_sizes(connection, application.name, kind, {step.name: step.target for step in writes})) < len(writes):
-                raise VersionConflict(
-                    f"a version in application {application.name} was destroyed meanwhile", next_step="run it again"
-                )
-            if kind == "config":
-                numbers = [_write_config(history, step, keyring, now) for step in writes]
-            else:
-                numbers = (
-                    write_mappings(history, [_mapping_change(application.name, step, keyring) for step in writes], now)
-                    if writes
-                    else []
-                )
-            return versions | {step.name: number for step, number in zip(writes, numbers, strict=True)}
+        name, steps = planned_for.name, [step for step in plan.steps if step.action in {"rollback", "undelete"}]
+        deletions = {step.name: step.current for step in plan.steps if step.action == "delete"}
+        writes = [_entry_write(name, kind, step, keyring) for step in steps]
+        with self._database.write_transaction() as connection:
+            application = read_live_application(connection, name)
+            versions = delete_entries(connection, kind, application, deletions, author) if deletions else {}
+            if application.version != planned_for.version or len(versions) < len(deletions):
+                raise VersionConflict(f"application {name} was changed meanwhile", next_step="run it again")
+            if len(_read_sizes(connection, name, kind, {step.name: step.target for step in steps})) < len(steps):
+                raise VersionConflict(f"a version in application {name} was destroyed meanwhile", next_step="run it again")
+            if kind == "mapping":
+                release_accounts(connection, [(name, each) for each in (*plan.released, *(step.name for step in steps))])
+            written = write_entries(
+                connection, kind, writes, WriteContext(key_id=keyring.current.id, author=author, now=now), ApplicationCache()
+            )
+        return versions | {step.name: each.version for step, each in zip(steps, written, strict=True)}
 
 
 def _read_sizes(connection: Connection, application: str, kind: EntryKind, versions: dict[str, int]) -> dict[str, int]:
@@ -194,29 +215,27 @@ def _plan_steps(
         same_version = [name for name in names if wanted[name] == version]
         envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
     live = read_entries(connection, kind, application.name, names)
-    newest = read_newest_versions(connection, application.name, kind, names)
+    newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
 
     def candidate(name: str) -> Candidate:
-        current = content_of_entry(connection, kind, application, live[name]) if name in live else None
+        current = open_entry(connection.signer, kind, application, live[name]).content if name in live else None
         old = open_version(connection, Entry(application.name, kind, name), wanted[name], envelopes.get(name))
-        return Candidate(live[name].version if name in live else 0, current, max(newest[name]), name in envelopes, old)
+        return Candidate(
+            live[name].version if name in live else 0, current, max(newest[application.name, name]), name in envelopes, old
+        )
 
     return [plan_step(each, candidate(each.name), destination) for each in targets[: len(names)]]
 
 
-def _write_config(history: HistoryWriter, step: Step, keyring: Keyring, now: datetime) -> int:
+def _entry_write(application: str, kind: EntryKind, step: Step, keyring: Keyring) -> EntryWrite:
     assert step.content is not None  # noqa: S101  for the type checker
-    application = history.application.name
-    envelopes = encrypt_fields(keyring, partial(config_place, application, step.name), step.content.values, os.urandom)
-    options = WriteOptions(step.current, restored=step.target, is_undelete=step.action == "undelete")
-    return write_config(
-        history, ConfigRecord(application, step.name, step.current, now, envelopes), keyring.current.id, options
-    ).version
-
-
-def _mapping_change(application: str, step: Step, keyring: Keyring) -> MappingChange:
-    assert step.content is not None  # noqa: S101  for the type checker
-    envelopes = encrypt_fields(keyring, partial(credential_place, application, step.name), step.content.values, os.urandom)
-    key_ids = dict.fromkeys(envelopes, keyring.current.id)
-    mapping = Mapping(step.name, **step.content.attributes, version=step.current, updated_at=None, key_ids=key_ids)
-    return MappingChange(mapping, envelopes, tuple(step.fields), step.target, step.action == "undelete")
+    values, place = step.content.values, config_place if kind == "config" else credential_place
+    envelopes = encrypt_fields(keyring, partial(place, application, step.name), values, os.urandom)
+    return EntryWrite(
+        application=application,
+        name=step.name,
+        envelopes=envelopes,
+        options=WriteOptions(if_version=step.current, restored=step.target, is_undelete=step.action == "undelete"),
+        attributes=step.content.attributes,
+        plaintexts={each: values[each[0]].encode() for each in envelopes.items()},
+    )

@@ -6,14 +6,12 @@ from typing import NamedTuple
 from ssod.access.authorizer import Permit
 from ssod.applications.encryption import EncryptionService
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.history import EntryKind
+from ssod.core.history import ENTRY_NOUNS, EntryKind
 from ssod.core.restore import Step, Target
 from ssod.db.records import Application
 from ssod.errors import VersionConflict
 from ssod.history.restore_repository import RestoreRepository
 from ssod.node.context import ServiceBase, ServiceContext
-
-NOUNS: dict[EntryKind, str] = {"config": "configuration", "mapping": "mapping"}
 
 
 class RestoredEntry(NamedTuple):
@@ -53,7 +51,7 @@ class Restorer(ServiceBase):
         async def write(keyring: Keyring) -> dict[str, int]:
             for step in changes:
                 verb = "roll back" if step.action == "rollback" else step.action
-                permit.audit(f"{verb} {NOUNS[kind]}", f"{application.name}/{step.name}", keyring.current.id.hex())
+                permit.audit(f"{verb} {ENTRY_NOUNS[kind]}", f"{application.name}/{step.name}", keyring.current.id.hex())
             return await self._executor(
                 self._repository.apply, application, kind, plan, keyring, self._node.utc_now(), self._author(permit)
             )

@@ -13,6 +13,7 @@ from ssod.api.routing import RouteGroup, route
 from ssod.applications.config_routes import REVEAL_PARAMETER, encode_config_answer
 from ssod.core.history import ChangeRecord, EntryKind, split_page
 from ssod.core.limits import MAX_BATCH_ENTRIES
+from ssod.core.namesakes import END_OF_TIME
 from ssod.db.clock import from_microseconds, to_microseconds
 from ssod.errors import (
     ApplicationNotFound,
@@ -45,8 +46,7 @@ _DESTROY_ERRORS = (VersionNotFound, RollbackRefused, VersionConflict)
 _APPLICATION_RESTORE_ERRORS: ErrorClasses = (ApplicationNotFound, RollbackRefused, WouldLoseData, ExternalIdTaken, *WRITE_ERRORS)
 _DRY_RUN = (DRY_RUN_PARAMETER,)
 
-_LAST_TIME = 2**63 - 1
-_END_OF_TIME = to_microseconds(datetime.max.replace(tzinfo=UTC))
+_LAST_DATE = to_microseconds(datetime.max.replace(tzinfo=UTC))
 _SINCE = QueryParameter("since", Annotated[datetime, msgspec.Meta(tz=True)], "Only changes from this time on.")
 _APPLICATION = QueryParameter("application", Name, "Only the changes of this application.")
 _AFTER = QueryParameter("after", Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")], "The `next` of the page before.")
@@ -71,7 +71,7 @@ class HistoryRoutes(RouteGroup):
             _parse(request.query.get(each.name), each.name, each.kind) for each in (_SINCE, _APPLICATION, _AFTER, _LIMIT)
         )
         limit = limit or MAX_BATCH_ENTRIES
-        until = _LAST_TIME if after is None else int(after)
+        until = END_OF_TIME if after is None else int(after)
         records = await self._history.changes(request.call, application, to_microseconds(since) if since else 0, until, limit + 1)
         page, following = split_page(records, limit)
         return schemas.RecordedChanges(
@@ -187,7 +187,7 @@ class HistoryRoutes(RouteGroup):
         problems=_APPLICATION_RESTORE_ERRORS,
     )
     async def roll_back_application(self, request: Request, body: RollbackApplicationBody) -> schemas.RestoredApplication:
-        time, dry_run = min(max(0, to_microseconds(body.to)), _END_OF_TIME), request.query_flag("dry_run")
+        time, dry_run = min(max(0, to_microseconds(body.to)), _LAST_DATE), request.query_flag("dry_run")
         return _page_answer(await self._applications.run_page(request.call, request.path[0], time, body.after, dry_run=dry_run))
 
     @route(
@@ -256,6 +256,7 @@ def _change_answer(record: ChangeRecord) -> schemas.RecordedChange:
         caller=record.caller,
         server=record.server,
         fields=list(record.fields),
+        removed=list(record.removed),
     )
 
 

@@ -11,13 +11,15 @@ from ssod.applications.repository import require_expected_version
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.access import normalize_principal
-from ssod.core.history import WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
+from ssod.core.crypto.old_version import VersionContent
+from ssod.core.history import ENTRY_NOUNS, WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
+from ssod.core.namesakes import ALL_TIMES, Periods
 from ssod.core.restore import Step, Target, was_disabled_by_user_since
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, ConfigRecord
 from ssod.errors import Forbidden, MappingNotFound, RollbackRefused, VersionNotFound
 from ssod.history.repository import Entry, HistoryRepository
-from ssod.history.restorer import NOUNS, RestoredEntry, Restorer
+from ssod.history.restorer import RestoredEntry, Restorer
 from ssod.node.context import ServiceBase, ServiceContext
 
 _RIGHT_TO_CHANGE: dict[EntryKind, str] = {"config": "change configuration", "mapping": "manage mappings"}
@@ -74,16 +76,17 @@ class HistoryService(ServiceBase):
         application = await self._authorizer.load_application(entry.application)
         return self._authorizer.authorize(call, right, application, audit="later"), application
 
-    def _visible_since(self, permit: Permit, application: Application) -> int:
-        """Only environment-wide roles see the history of an earlier application with the same name."""
-        return 0 if self._authorizer.has_right(permit.caller, "read history", None) else application.created_at
+    async def _visible_periods(self, permit: Permit, application: Application | None) -> Periods:
+        """Only environment-wide roles see the history of another application with the same name."""
+        if application is None or self._authorizer.has_right(permit.caller, "read history", None):
+            return ALL_TIMES
+        return await self._executor(self._repository.read_own_periods, application)
 
     async def _read(self, permit: Permit, application: Application, entry: Entry) -> EntryHistory:
         """Raises ConfigNotFound or MappingNotFound if the entry has never existed."""
+        periods = await self._visible_periods(permit, application)
         for spelling in dict.fromkeys((entry, entry._replace(name=normalize_principal(entry.name)))):
-            if versions := await self._executor(
-                self._repository.list_versions, application, spelling, self._visible_since(permit, application)
-            ):
+            if versions := await self._executor(self._repository.list_versions, application, spelling, periods):
                 return EntryHistory(application, spelling, versions)
         if entry.kind == "config":
             raise config_not_found_error(entry.application, entry.name)
@@ -105,7 +108,7 @@ class HistoryService(ServiceBase):
     async def deleted_config_names(self, call: Call, application_name: str) -> list[str]:
         permit, application = await self._authorize(call, Entry(application_name, "config", ""), "list configuration")
         return await self._executor(
-            self._repository.list_deleted_configs, application.name, self._visible_since(permit, application)
+            self._repository.list_deleted_configs, application.name, await self._visible_periods(permit, application)
         )
 
     async def changes(self, call: Call, application_name: str | None, since: int, until: int, limit: int) -> list[ChangeRecord]:
@@ -113,9 +116,9 @@ class HistoryService(ServiceBase):
         application = None
         if application_name is not None and not self._authorizer.has_right(call.caller, "read history", None):
             application = await self._authorizer.load_application(application_name)
-        self._authorizer.authorize(call, "read history", application, audit=("read history", application_name or ""))
-        since = max(since, application.created_at if application else 0)
-        changes = await self._executor(self._repository.list_changes, application_name, since, until, limit)
+        permit = self._authorizer.authorize(call, "read history", application, audit=("read history", application_name or ""))
+        periods = (await self._visible_periods(permit, application)).since(since)
+        changes = await self._executor(self._repository.list_changes, application_name, periods, until, limit)
         if not changes and application_name is not None:
             await self._authorizer.load_application(application_name)  # a mistyped name must not look like "no changes"
         return changes
@@ -138,13 +141,21 @@ class HistoryService(ServiceBase):
             raise history.gone_error(number, WHY_VERSION_IS_GONE["unreadable"])
         if content.created_at != application.created_at and not self._authorizer.has_right(call.caller, "change application", None):
             raise Forbidden(
-                f"version {number} of {entry} belongs to an earlier application with this name",
+                f"version {number} of {entry} belongs to a later or earlier application with this name",
                 next_step="ask an affiliate administrator",
             )
-        masked = sorted(content.values.keys() - {field.name for field in application.fields if not field.masked})
+        masked = sorted(content.values.keys() - await self._find_unmasked_fields(application, content))
         values = {field: value for field, value in sorted(content.values.items()) if reveal or field not in masked}
-        record = ConfigRecord(application.name, name, number, from_microseconds(content.updated_at), {})
+        updated_at = from_microseconds(content.updated_at)
+        record = ConfigRecord(application=application.name, name=name, version=number, updated_at=updated_at, envelopes={})
         return DecryptedConfig(record, values, masked, "", None)
+
+    async def _find_unmasked_fields(self, application: Application, content: VersionContent) -> set[str]:
+        """An old value stays masked if it was masked when it was replaced, because its field may be another one by now."""
+        unmasked = {field.name for field in application.fields if not field.masked}
+        if content.unmasked is not None:
+            return unmasked.intersection(content.unmasked)
+        return unmasked - await self._executor(self._repository.find_formerly_masked_fields, application.name)
 
     async def rollback(self, call: Call, entry: Entry, to: int | None, if_version: int | None, *, dry_run: bool) -> RestoredEntry:
         """Make a new version with the content of the version `to`, or else of the one before the current one."""
@@ -152,7 +163,7 @@ class HistoryService(ServiceBase):
         async def attempt() -> RestoredEntry:
             permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
             history = await self._read(permit, application, entry)
-            require_expected_version(f"{NOUNS[entry.kind]} {entry}", history.current, if_version)
+            require_expected_version(f"{ENTRY_NOUNS[entry.kind]} {entry}", history.current, if_version)
             if to is None and not history.current:
                 raise RollbackRefused(f"{entry} is deleted", next_step=f"bring it back with {history.command('undelete')}")
             number = to or max(history.current, *(each.number + 1 for each in history.versions[1:]), 0) - 1

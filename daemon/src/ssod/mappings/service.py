@@ -8,7 +8,7 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Changes, Ciphertexts, diff_encrypted_fields, encrypt_fields
+from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
 from ssod.common.pacing import yield_periodically
@@ -17,6 +17,7 @@ from ssod.common.replanner import Replanner
 from ssod.core.access import normalize_principal
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import credential_place
+from ssod.core.history import Changes
 from ssod.core.mappings import (
     external_id_problem,
     mapping_problem,
@@ -26,12 +27,11 @@ from ssod.core.mappings import (
 )
 from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.records import Application, EncryptedMapping, Mapping, MappingChange
+from ssod.db.signing.tables import MAPPINGS
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound
 from ssod.mappings.repository import MappingRepository
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.mappings import Loaded
-
-_MAPPING_ATTRIBUTE_NAMES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
 
 
 class MappingSpec(NamedTuple):
@@ -288,8 +288,8 @@ class MappingService(ServiceBase):
     ) -> MappingWriteResult:
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
         old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
-        new = old._replace(**{name: value for name in _MAPPING_ATTRIBUTE_NAMES if (value := getattr(desired, name)) is not None})
-        attributes = [name for name in _MAPPING_ATTRIBUTE_NAMES if before is None or getattr(old, name) != getattr(new, name)]
+        new = old._replace(**{name: value for name in MAPPINGS.signed_columns if (value := getattr(desired, name)) is not None})
+        attributes = [name for name in MAPPINGS.signed_columns if before is None or getattr(old, name) != getattr(new, name)]
         return MappingWriteResult(new, self._diff_credentials(permit, application, before, desired), attributes)
 
     def _diff_credentials(
@@ -328,13 +328,13 @@ class MappingService(ServiceBase):
             await yield_periodically(number)
             subject = f"{application.name}/{each.principal}"
             permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
-            fields = (*result.changes.names, *(result.attributes if result.mapping.version else ()))
-            changes.append(self._build_encrypted_change(keyring, application, result, each)._replace(fields=fields))
+            changes.append(self._build_encrypted_change(keyring, application, result, each))
         now = self._node.clock.now().utc
         versions = await self._executor(self._repository.put, application.name, changes, key_id, now, self._author(permit))
         stored = []
-        for change, version in zip(changes, versions, strict=True):
-            permit.audit_new_version(f"{application.name}/{change.mapping.principal}", version, change.fields)
+        for (result, _), change, version in zip(desired, changes, versions, strict=True):
+            fields = (*result.changes.names, *(result.attributes if result.mapping.version else ()))
+            permit.audit_new_version(f"{application.name}/{change.mapping.principal}", version, fields)
             stored.append(change.mapping._replace(version=version, updated_at=now, rejected=None))
         return stored
 

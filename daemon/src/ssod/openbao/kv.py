@@ -11,12 +11,12 @@ from ssod.api.handler import Request
 from ssod.api.response import Response, encode_json
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, OPEN_TO_ANYBODY, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
-from ssod.applications.config_repository import WriteOptions
 from ssod.applications.config_routes import encode_config_answer
 from ssod.applications.config_writer import ConfigWriter
 from ssod.applications.configs import ConfigService
 from ssod.core.history import Version
 from ssod.core.limits import OPENBAO_AGENT_REFRESH_SECONDS
+from ssod.db.entry_writer import WriteOptions
 from ssod.errors import ConfigNotFound, VersionConflict, VersionNotFound
 from ssod.history.service import HistoryService
 from ssod.openbao import schemas

@@ -85,9 +85,8 @@ class OpenBaoKvMetadataRoutes(KvEngineRoutes):
             raise ConfigNotFound("a configuration has nothing below it")
         versions = {each.number: version_times(each) for each in reversed(listed_versions(history))}
         # For the current version, give the same time as a read does.
-        for each in await self._configs.list_configs(request.call, request.path[0]):
-            if (each.name, each.version) == (history.entry.name, history.current):
-                versions[each.version].created_time = format_timestamp(each.updated_at)
+        if time := await self._configs.find_time_of_version(request.call, history.application, history.entry.name, history.current):
+            versions[history.current].created_time = format_timestamp(time)
         oldest, newest = min(versions), max(versions)
         metadata = schemas.SecretMetadata(
             current_version=history.versions[0].number,

@@ -99,12 +99,19 @@ class PatchBody(msgspec.Struct):
 
 
 class VersionsBody(msgspec.Struct):
-    versions: Annotated[list[VersionNumbers], msgspec.Meta(min_length=1)] | VersionNumbers
+    versions: Annotated[list[VersionNumbers], msgspec.Meta(min_length=1, max_length=limits.MAX_OPENBAO_VERSIONS)] | VersionNumbers
+
+    def __post_init__(self) -> None:
+        if sum(each.count(",") + 1 for each in self._texts) > limits.MAX_OPENBAO_VERSIONS:
+            raise ValueError(f"`versions` has more than {limits.MAX_OPENBAO_VERSIONS:,} numbers")
+
+    @property
+    def _texts(self) -> list[str]:
+        return list(map(str, self.versions if isinstance(self.versions, list) else [self.versions]))
 
     @property
     def numbers(self) -> set[int]:
-        given = self.versions if isinstance(self.versions, list) else [self.versions]
-        return {int(number) for each in given for number in str(each).split(",")}
+        return {int(number) for each in self._texts for number in each.split(",")}
 
 
 class MountOptions(msgspec.Struct):

@@ -8,11 +8,13 @@ from typing import Any
 import msgspec
 from sqlalchemy import Connection, delete, func, select, update
 
+from ssod.core.access import normalize_principal
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.old_version import VersionContent, old_version_place, seal_old_version
+from ssod.core.history import ChangeRecord
 from ssod.db import schema as t
 from ssod.db.bulk import insert_rows
-from ssod.db.history import read_next_history_time
+from ssod.db.history import read_next_history_time, record_to_row
 from ssod.db.signing.connection import SigningConnection
 from ssod.recovery.old_versions import decrypt_old_version, keyring_for_old_versions
 from ssod.rotation.old_versions import OldVersionKey
@@ -73,15 +75,28 @@ def _move_mapping_histories(connection: SigningConnection, keyring: Keyring, ren
         entry = {"application": application, "kind": "mapping", "name": source[1]}
         for row in connection.execute(select(t.history).filter_by(**entry)).mappings():
             # A rollback leaves a mapping alone if its own user has changed it, and it recognizes that user by name.
-            records.append({**row, "name": name, "caller": name if row["caller"] == source[1] else row["caller"]})
+            is_own = normalize_principal(row["caller"]) == normalize_principal(source[1])
+            records.append({**row, "name": name, "caller": name if is_own else row["caller"]})
         for version in connection.scalars(select(_OLD.version).filter_by(**entry)).all():
             key = OldVersionKey(application, "mapping", name, version)
             content = decrypt_old_version(connection, keyring, key._replace(name=source[1]))
             versions.append(key._asdict() | _seal(keyring, key, content))
         if (highest := max(newest[each] for each in candidates)) > newest.get(source, 0):
             # This record makes the next version's number higher than those of the removed histories.
-            removal = {"name": name, "version": highest, "at": now, "action": "destroy", "replaced": None, "restored": None}
-            records.append(entry | removal | {"caller": "", "server": "", "fields": ""})
+            removal = ChangeRecord(
+                application=application,
+                kind="mapping",
+                name=name,
+                version=highest,
+                at=now,
+                action="destroy",
+                replaced=None,
+                restored=None,
+                caller="",
+                server="",
+                fields=(),
+            )
+            records.append(record_to_row(removal))
     # First delete all old rows and then insert the new ones, because two principals may exchange their names.
     for table, rows in ((t.history, records), (t.old_version, versions)):
         connection.execute(delete(table).where(table.c.kind == "mapping", table.c.name.in_(names)))

@@ -7,7 +7,9 @@ from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Time
 
 
 class RecordedChange(ApiAnswer, frozen=True, kw_only=True):
-    """`fields` are the names of what has changed. `restored` is the old version that came back."""
+    """`fields` are the names of what has changed, and `removed` those of them that have no value any more. `restored` is the old
+    version that came back. A grant to a unit has the kind `application`, and the name UNIT/CREDENTIAL.
+    """
 
     time: Time
     application: str
@@ -19,6 +21,7 @@ class RecordedChange(ApiAnswer, frozen=True, kw_only=True):
     caller: str
     server: str
     fields: list[str]
+    removed: list[str] = []
 
 
 class RecordedChanges(ApiAnswer, frozen=True, kw_only=True):

@@ -3,26 +3,22 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from sqlalchemy import Connection, insert, select, update
+from sqlalchemy import Connection, select
 
+from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import lock_and_read_environment
+from ssod.db.grant_writer import add_grant, add_grant_deletion, grant_from_row
+from ssod.db.history import HistoryWriter
 from ssod.db.records import UnitCredential
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.rows import delete_signed_rows
 from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
 
 def _unit_grant_condition(unit: str, credential: str) -> Any:
     return (t.unit_credential.c.unit == unit) & (t.unit_credential.c.credential == credential)
-
-
-def _unit_grant_change_event(application: str, unit: str, credential: str) -> Change:
-    return Change("unit-credential", application, f"{unit}/{credential}")
 
 
 def _grant_not_found_error(unit: str, credential: str) -> UnitCredentialNotFound:
@@ -47,31 +43,13 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
         )
 
 
-def grant_from_row(row: Any) -> UnitCredential:
-    return UnitCredential(row.unit, row.credential, row.application, row.config, row.field)
-
-
 def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[UnitCredential]:
     """The grants that count. Raises NoKeyring if this server cannot check one."""
     signer = connection.signer
     verdicts = [(row, signer.check(UNIT_GRANTS, row._mapping)) for row in rows]
     if any(verdict.cause == "unchecked" for _, verdict in verdicts):
         raise signer.state.missing_secret_error()
-    return [grant_from_row(row) for row, verdict in verdicts if verdict.grants]
-
-
-def lock_grant_row(connection: Connection, grant: UnitCredential) -> Any:
-    """The stored row with the same unit and credential, or None."""
-    condition = _unit_grant_condition(grant.unit, grant.credential)
-    return connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
-
-
-def write_grant(connection: SigningConnection, grant: UnitCredential, row: Any) -> None:
-    """`row` is the result of `lock_grant_row`."""
-    condition = _unit_grant_condition(grant.unit, grant.credential)
-    signed = connection.signer.sign(UNIT_GRANTS, grant._asdict(), row._mapping if row is not None else None)
-    connection.execute((insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)).values(signed))
-    announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
+    return [grant_from_row(row._mapping) for row, verdict in verdicts if verdict.grants]
 
 
 class UnitCredentialRepository(Repository):
@@ -87,30 +65,37 @@ class UnitCredentialRepository(Repository):
                 return grants[unit]
         raise _grant_not_found_error(units[0], credential)
 
-    def list_grants(self, application: str) -> list[UnitCredential]:
-        query = select(t.unit_credential).where(t.unit_credential.c.application == application)
+    def list_grants(self, application: str, **only: str) -> list[UnitCredential]:
+        """`only` has values of other columns."""
+        query = select(t.unit_credential).filter_by(application=application, **only)
         with self._database.read_only_connection() as connection:
             return valid_grants(connection, connection.execute(query.order_by(*t.unit_credential.primary_key.columns)))
 
-    def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
+    def put(self, grant: UnitCredential, author: Author = UNKNOWN_AUTHOR, *, dry_run: bool, is_undelete: bool = False) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
-        with self._database.transaction() as connection:
-            lock_and_read_environment(connection)  # let requests run one after the other, to find conflicts
+        with self._database.write_transaction() as connection:
             _reject_conflicting_grant(connection, grant)
-            row = lock_grant_row(connection, grant)
+            row = connection.execute(
+                select(t.unit_credential).where(_unit_grant_condition(grant.unit, grant.credential))
+            ).one_or_none()
             changed = row is None or valid_grants(connection, [row]) != [grant]
             if changed and not dry_run:
-                write_grant(connection, grant, row)
+                history = HistoryWriter(connection, author)
+                add_grant(history, grant, None if row is None else row._mapping, is_undelete=is_undelete)
+                history.rows.send(connection)
             return changed
 
-    def delete(self, application: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
+    def delete(
+        self, application: str, unit: str, credential: str, author: Author = UNKNOWN_AUTHOR, *, dry_run: bool
+    ) -> UnitCredential:
         """Delete a grant, and return it. Raises UnitCredentialNotFound."""
         condition = _unit_grant_condition(unit, credential) & (t.unit_credential.c.application == application)
-        with self._database.transaction() as connection:
-            row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
+        with self._database.write_transaction() as connection:
+            row = connection.execute(select(t.unit_credential).where(condition)).mappings().one_or_none()
             if row is None:
                 raise _grant_not_found_error(unit, credential)
             if not dry_run:
-                delete_signed_rows(connection, UNIT_GRANTS, condition)
-                announce_changes(connection, _unit_grant_change_event(application, unit, credential))
+                history = HistoryWriter(connection, author)
+                add_grant_deletion(history, row)
+                history.rows.send(connection)
             return grant_from_row(row)

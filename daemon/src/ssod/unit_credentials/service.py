@@ -8,12 +8,12 @@ import re
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.applications.configs import ConfigService
-from ssod.applications.repository import require_config_store, require_declared_fields
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
 from ssod.core.names import require_valid_name
 from ssod.core.units import SYSTEMD_UNIT_PATTERN, unit_template_name
+from ssod.db.applications import require_config_store, require_declared_fields
 from ssod.db.records import UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.context import ServiceBase, ServiceContext
@@ -56,13 +56,13 @@ class UnitCredentialService(ServiceBase):
             CacheLimits(MAX_GRANT_CACHE_ENTRIES, MAX_GRANT_CACHE_ENTRIES * 2 * ESTIMATED_CACHED_GRANT_BYTES),
         )
 
-    async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
+    async def list_grants(self, call: Call, application_name: str, **only: str) -> list[UnitCredential]:
         application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
-        return await self._executor(self._repository.list_grants, application.name)
+        return await self._executor(self._repository.list_grants, application.name, **only)
 
     async def get_grant(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
-        for grant in await self.list_grants(call, application_name):
+        for grant in await self.list_grants(call, application_name, unit=unit, credential=credential):
             if (grant.unit, grant.credential) == (unit, credential):
                 return grant
         raise UnitCredentialNotFound(f"application {application_name} gives unit {unit} no credential {credential}")
@@ -81,14 +81,16 @@ class UnitCredentialService(ServiceBase):
             permit.audit(
                 "change unit credential", f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"
             )
-        return await self._executor(self._repository.put, grant, dry_run=dry_run)
+        return await self._executor(self._repository.put, grant, self._author(permit), dry_run=dry_run)
 
     async def delete_grant(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
         application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         if not dry_run:
             permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")
-        return await self._executor(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
+        return await self._executor(
+            self._repository.delete, application.name, unit, credential, self._author(permit), dry_run=dry_run
+        )
 
     async def load_value(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.

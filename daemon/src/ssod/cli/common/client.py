@@ -1,6 +1,5 @@
 """Sends HTTP requests to ssod's unix socket, and converts every problem document to an exception."""
 
-import http.client
 import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -9,6 +8,7 @@ from pathlib import Path
 from typing import Generic, TypeVar
 from urllib.parse import quote, urlencode
 
+import httptools
 import msgspec
 
 from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, SsodUnreachable, UnexpectedResponse, UsageError
@@ -49,17 +49,27 @@ def api_path(*segments: str, query: Mapping[str, object] | None = None) -> str:
         raise _not_utf8_error() from None
 
 
-class UnixConnection(http.client.HTTPConnection):
-    """An HTTP connection to a unix socket."""
+class _ResponseReader:
+    """Reads one response. Python's `http.client` takes longer to load than most commands take to run."""
 
-    def __init__(self, path: Path, timeout: float) -> None:
-        super().__init__("localhost", timeout=timeout)
-        self._path = path
+    def __init__(self) -> None:
+        self.body = bytearray()
+        self._is_complete = False
 
-    def connect(self) -> None:
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self.sock.settimeout(self.timeout)
-        self.sock.connect(str(self._path))
+    def on_body(self, chunk: bytes) -> None:
+        self.body += chunk
+
+    def on_message_complete(self) -> None:
+        self._is_complete = True
+
+    def read(self, connection: socket.socket) -> int:
+        """Returns the status. Stops after MAX_RESPONSE_BYTES. Raises OSError, HttpParserError."""
+        parser = httptools.HttpResponseParser(self)
+        while not self._is_complete and len(self.body) <= MAX_RESPONSE_BYTES:
+            if not (chunk := connection.recv(1 << 18)):
+                raise ConnectionResetError
+            parser.feed_data(chunk)
+        return parser.get_status_code()
 
 
 class SsodClient:
@@ -104,24 +114,22 @@ class SsodClient:
     def _request(
         self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: ChangeStep | None = None
     ) -> Response[T]:
-        connection = UnixConnection(self._path, timeout)
-        try:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
+            connection.settimeout(timeout)
             self._connect(connection)
             status, raw = self._send(connection, method, path, body, step)
-        finally:
-            connection.close()
         if status >= 400:
             raise parse_problem(status, raw)
-        if status != http.HTTPStatus.OK:
+        if status != 200:
             raise _unexpected_response_error(f"an answer with HTTP status {status}", step)
         try:
             return Response(raw, decode_answer(raw, response_type))
         except MSGSPEC_DECODE_ERRORS as error:
             raise _unexpected_response_error(f"an unexpected document ({error})", step) from None
 
-    def _connect(self, connection: UnixConnection) -> None:
+    def _connect(self, connection: socket.socket) -> None:
         try:
-            connection.connect()
+            connection.connect(str(self._path))
         except (FileNotFoundError, ConnectionRefusedError, NotADirectoryError):
             raise SsodUnreachable(
                 f"ssod cannot be reached: nothing listens on {self._path}",
@@ -140,27 +148,26 @@ class SsodClient:
                 next_step="see `systemctl status ssod`",
             ) from None
 
-    def _send(self, connection: UnixConnection, method: str, path: str, body: Body, step: ChangeStep | None) -> tuple[int, bytes]:
+    def _send(self, connection: socket.socket, method: str, path: str, body: Body, step: ChangeStep | None) -> tuple[int, bytes]:
         try:
-            payload = None if body is None else msgspec.json.encode(body)
+            payload = b"" if body is None else msgspec.json.encode(body)
         except UnicodeEncodeError:
             raise _not_utf8_error() from None
-        headers = {"Accept": "application/json"}
-        if payload is not None:
-            headers["Content-Type"] = "application/json"
+        head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAccept: application/json\r\nContent-Length: {len(payload)}\r\n"
+        head += "Content-Type: application/json\r\n\r\n" if payload else "\r\n"
+        response = _ResponseReader()
         try:
             # If a body is too large, ssod answers before it has read all of it, and then closes the connection. Read that answer.
             with suppress(BrokenPipeError, ConnectionResetError):
-                connection.request(method, path, payload, headers)
-            response = connection.getresponse()
-            raw = response.read(MAX_RESPONSE_BYTES + 1)
+                connection.sendall(head.encode() + payload)
+            status = response.read(connection)
         except TimeoutError:
-            raise _no_response_error(f"ssod on {self._path} did not answer within {connection.timeout:.0f} s", step) from None
-        except (OSError, http.client.HTTPException) as error:
+            raise _no_response_error(f"ssod on {self._path} did not answer within {connection.gettimeout():.0f} s", step) from None
+        except (OSError, httptools.HttpParserError) as error:
             raise _no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
-        if len(raw) > MAX_RESPONSE_BYTES:
+        if len(response.body) > MAX_RESPONSE_BYTES:
             raise _unexpected_response_error("an answer that is too large", step)
-        return response.status, raw
+        return status, bytes(response.body)
 
 
 def repeat_on_conflict(attempt: Callable[[], None]) -> None:

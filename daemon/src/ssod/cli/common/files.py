@@ -1,7 +1,6 @@
 """Reads input files, and writes private files that are either complete and on the disk, or do not exist."""
 
 import os
-import secrets
 import stat
 import sys
 from collections.abc import Iterable, Iterator
@@ -101,7 +100,7 @@ def staged_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
 
 
 def temporary_path(target: Path) -> Path:
-    return target.with_name(f".{target.name}.{secrets.token_hex(4)}.new")
+    return target.with_name(f".{target.name}.{os.urandom(4).hex()}.new")
 
 
 def move_into_place(path: Path, target: Path) -> None:

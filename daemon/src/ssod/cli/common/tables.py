@@ -8,16 +8,17 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ssod.cli.common.output import escape_for_terminal
-from ssod.core.history import HistoryLimits
-from ssod.schemas.access import Roles
-from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
-from ssod.schemas.mappings import Credentials, Mapping
-from ssod.schemas.master import Master
-from ssod.schemas.secret import Key, Rotation, Secret
-from ssod.schemas.servers import Noticed, Revocations
 
 if TYPE_CHECKING:
     from rich.table import Table
+
+    from ssod.core.history import HistoryLimits
+    from ssod.schemas.access import Roles
+    from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
+    from ssod.schemas.mappings import Credentials, Mapping
+    from ssod.schemas.master import Master
+    from ssod.schemas.secret import Key, Rotation, Secret
+    from ssod.schemas.servers import Noticed, Revocations
 
 MASKED_PLACEHOLDER = "(masked)"
 EMPTY_CELL_TEXT = "-"

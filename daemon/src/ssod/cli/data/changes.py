@@ -62,6 +62,8 @@ def _print_changes(pages: Iterator[Response[RecordedChanges]]) -> None:
 
 
 def _change_row(change: RecordedChange) -> tuple[str, ...]:
-    name = change.application if change.kind == "application" else f"{change.application}/{change.name}"
-    cells = (change.time, change.caller, change.server, change.kind, name, str(change.version), describe_change(change))
+    kind, name, version = str(change.kind), f"{change.application}/{change.name}", str(change.version)
+    if kind == "application":
+        kind, name, version = (kind, change.name, version) if change.name == change.application else ("grant", name, "")
+    cells = (change.time, change.caller, change.server, kind, name, version, describe_change(change))
     return tuple(escape_for_terminal(cell or EMPTY_CELL_TEXT) for cell in cells)

@@ -15,7 +15,6 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.options import ApplicationName
 from ssod.cli.common.output import warn_if_cached
 from ssod.cli.common.session import get_session
-from ssod.cli.data.ramfs import create_ramfs
 from ssod.cli.data.startup_retry import retry_during_startup
 from ssod.schemas.applications import Config
 from ssod.schemas.mappings import Credentials
@@ -73,6 +72,8 @@ def execute(
     client = get_session(context).client
     values = retry_during_startup(client, lambda: _fetch_config_or_credentials(client, application, name))
     if files:
+        from ssod.cli.data.ramfs import create_ramfs  # other runs need not load ctypes
+
         directory = create_ramfs({field: value.encode() for field, value in values.items()})
         # Do not use /proc/self: in a child process of the program, it means the child, which may have closed the directory.
         environment = {variable: f"/proc/{os.getpid()}/fd/{directory}"}

@@ -38,7 +38,9 @@ def _change_cells(change: RecordedChange) -> list[str | None]:
 
 def describe_change(change: RecordedChange) -> str:
     source = f" to version {change.restored}" if change.action == "rollback" and change.restored else ""
-    return f"{change.action}{source}{': ' if change.fields else ''}{', '.join(change.fields)}"
+    written = ", ".join(each for each in change.fields if each not in change.removed)
+    parts = [f"{change.action}{source}{': ' if written else ''}{written}"] if written or source or not change.removed else []
+    return "; ".join([*parts, *([f"remove: {', '.join(change.removed)}"] if change.removed else [])])
 
 
 def describe_restored(entry: RestoredEntry, *, dry_run: bool) -> str:

@@ -9,7 +9,6 @@ from ssod.cli.common.errors import CliError, ProblemError
 from ssod.cli.common.output import warn
 from ssod.core.units import UNIT_BOOT_WAIT_SECONDS
 from ssod.errors import DatabaseUnavailable, NoKeyring
-from ssod.schemas.status import Status
 
 # Seconds between two attempts.
 STARTUP_RETRY_SECONDS = 0.5
@@ -38,6 +37,8 @@ def retry_during_startup(client: SsodClient, request: Callable[[], T]) -> T:
 
 def _is_ssod_starting(client: SsodClient) -> bool:
     """A server that can decrypt has completed its start, so a refusal then means an outage."""
+    from ssod.schemas.status import Status  # it takes long to load, and is rarely needed
+
     try:
         return not client.get(api_path("status"), Status).document.server.can_decrypt
     except CliError:

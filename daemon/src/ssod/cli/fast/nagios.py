@@ -7,7 +7,6 @@ This file imports little, so that even an error at the start of the process give
 import io
 import signal
 import sys
-import traceback
 from collections.abc import Callable, Sequence
 
 HEALTH_CHECK_COMMAND = "check-health"
@@ -36,7 +35,7 @@ def run_as_nagios_plugin(command: Callable[[], object]) -> int:
     except Exception as error:
         format_message = getattr(error, "format_message", None)  # typer's message about a wrong command line
         if format_message is None:
-            traceback.print_exc()
+            sys.excepthook(*sys.exc_info())
         reason = format_message() if format_message is not None else f"ssoctl failed: {type(error).__name__}: {error}"
     finally:
         signal.signal(signal.SIGTERM, before)

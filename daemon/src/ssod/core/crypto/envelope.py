@@ -70,6 +70,11 @@ def is_envelope(content: bytes) -> bool:
     return len(content) >= MIN_ENVELOPE_BYTES and content[0] == ENVELOPE_VERSION
 
 
+def cut_key_id(content: bytes) -> bytes:
+    """The bytes where an envelope has its key id. Use this if the content may be damaged, and must raise no error yet."""
+    return content[1:ENVELOPE_HEADER_BYTES]
+
+
 def read_envelope_key_id(envelope: bytes) -> bytes:
     """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
     if len(envelope) < MIN_ENVELOPE_BYTES:

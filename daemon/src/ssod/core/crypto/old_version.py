@@ -10,7 +10,8 @@ from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 
 class VersionContent(msgspec.Struct, frozen=True, omit_defaults=True):
     """`type` and `created_at` are those of the application. `attributes` are columns of the entry's row. An application has no
-    `values`, but the `grants` to units that were deleted together with this version.
+    `values`, but the `grants` to units that were deleted together with this version. `unmasked` names the values that
+    were not masked when the version was replaced. Version 0.2.0 does not write it.
     """
 
     type: str
@@ -19,6 +20,7 @@ class VersionContent(msgspec.Struct, frozen=True, omit_defaults=True):
     attributes: dict[str, Any] = {}
     values: dict[str, str] = {}
     grants: list[tuple[str, str, str, str]] = []
+    unmasked: list[str] | None = None
 
     def __repr__(self) -> str:
         return f"VersionContent({len(self.values)} values)"

@@ -4,7 +4,7 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
-from ssod.core.crypto.envelope import ENVELOPE_HEADER_BYTES, is_envelope
+from ssod.core.crypto.envelope import cut_key_id, is_envelope
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
 from ssod.core.rights import (
@@ -19,11 +19,12 @@ from ssod.core.rights import (
     row_right,
 )
 from ssod.db.signing.state import RightsState
-from ssod.db.signing.tables import Columns, Envelopes, SignedTable
+from ssod.db.signing.tables import Columns, Envelopes, Plaintexts, SignedTable
 from ssod.errors import Rejected, SsodError
 
 _TRUSTED = Verdict()
 _NO_VALUES: Envelopes = {}
+_NO_PLAINTEXTS: Plaintexts = {}
 
 
 class RowSigner:
@@ -54,7 +55,13 @@ class RowSigner:
     def keyring(self) -> Keyring | None:
         return self._own_keyring or self.state.host.keyring
 
-    def inspect(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> Verdict:
+    def decrypt_values(self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS) -> Plaintexts:
+        """Leaves out values that cannot be decrypted. Pass the result to the other methods, so that they need not decrypt again."""
+        return _decrypt_values(self.keyring, table, table.row_id(row), values, known)
+
+    def inspect(
+        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
+    ) -> Verdict:
         """Judge a row, even if the server does not check rights. This reports nothing."""
         keyring, row_id, sealed = self.keyring, table.row_id(row), row["signature"]
         if keyring is None or sealed is None:
@@ -71,7 +78,7 @@ class RowSigner:
         if signature.content != content:
             return Verdict("altered")
         # Values may be missing, because removing a field deletes them without signing each row again.
-        if not _hash_values(keyring, table, row_id, values) <= signature.values:
+        if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
             return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
         newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
         return judge_age(signature, table.rights_of(row), self._withdrawals.get(keyring.environment, {}), newest)
@@ -83,15 +90,17 @@ class RowSigner:
             return None
 
     def _is_pruned(self, sealed: bytes | None) -> bool:
-        return sealed is not None and sealed[1:ENVELOPE_HEADER_BYTES] in self.state.host.pruned_key_ids
+        return sealed is not None and cut_key_id(sealed) in self.state.host.pruned_key_ids
 
     def _lacks_secret_of(self, envelopes: Iterable[bytes]) -> bool:
-        key_ids = {each[1:ENVELOPE_HEADER_BYTES] for each in envelopes if is_envelope(each)}
+        key_ids = {cut_key_id(each) for each in envelopes if is_envelope(each)}
         return any(map(self.state.host.may_lack_secret, key_ids - self.state.signing_key_ids()))
 
-    def check(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> Verdict:
+    def check(
+        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
+    ) -> Verdict:
         """Judge a row before it is used, and report it if it fails. If the server does not check rights, every row counts."""
-        return self.report(table, row, self.inspect(table, row, values)) if self.is_checked else _TRUSTED
+        return self.report(table, row, self.inspect(table, row, values, known)) if self.is_checked else _TRUSTED
 
     def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
         row_id = table.row_id(row)
@@ -104,9 +113,11 @@ class RowSigner:
             self.state.remember(row_id, verdict.signature, self._sequence, only_if_seen=only_if_seen)
         return verdict
 
-    def check_to_replace(self, table: SignedTable, row: Columns, values: Envelopes) -> Cause | None:
+    def check_to_replace(
+        self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS
+    ) -> Cause | None:
         """Why a row that a caller wants to replace does not count, or None. Raises NoKeyring if this server cannot check it."""
-        cause = self.check(table, row, values).cause
+        cause = self.check(table, row, values, known).cause
         if cause == "unchecked":
             raise self.state.missing_secret_error()
         return cause
@@ -129,7 +140,14 @@ class RowSigner:
         if self.is_checked and self.keyring is None:
             raise self.state.host.no_keyring_error()
 
-    def sign(self, table: SignedTable, row: Columns, old: Columns | None = None, values: Envelopes = _NO_VALUES) -> dict[str, Any]:
+    def sign(
+        self,
+        table: SignedTable,
+        row: Columns,
+        old: Columns | None = None,
+        values: Envelopes = _NO_VALUES,
+        known: Plaintexts = _NO_PLAINTEXTS,
+    ) -> dict[str, Any]:
         """Return the row with its signature, which is None without a keyring. Withdraws the rights that only `old` has."""
         row_id, rights, keyring = table.row_id(row), table.rights_of(row), self.keyring
         replaced_at = self._replace(table, old, rights) if old is not None else 0
@@ -139,7 +157,7 @@ class RowSigner:
         signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))
         renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
         self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
-        signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values))
+        signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values, known))
         self._written[row_id] = signature
         return {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
 
@@ -206,15 +224,27 @@ class RowSigner:
             self.state.withdraw(self.state.host.environment_id, active)
 
 
-def _hash_values(keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes) -> frozenset[bytes]:
+def _decrypt_values(keyring: Keyring | None, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts) -> Plaintexts:
+    plaintexts = {}
+    for each in values.items():
+        if each in known:
+            plaintexts[each] = known[each]
+        elif keyring is not None and table.values is not None:
+            try:
+                plaintexts[each] = keyring.decrypt(table.values.place(row.key[0], row.key[1], each[0]), each[1])
+            except Rejected:
+                continue
+    return plaintexts
+
+
+def _hash_values(
+    keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS
+) -> frozenset[bytes]:
     """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext, under a name that
     no field has. Otherwise, somebody could store a guess as the ciphertext, and see whether the row is rejected.
     """
-    hashes = set()
-    for field, envelope in values.items():
-        assert table.values is not None  # noqa: S101  for the type checker: only such a table has values
-        try:
-            hashes.add(hash_value(field, keyring.decrypt(table.values.place(row.key[0], row.key[1], field), envelope)))
-        except Rejected:
-            hashes.add(hash_value(f"\0{field}", envelope))
-    return frozenset(hashes)
+    plaintexts = _decrypt_values(keyring, table, row, values, known)
+    return frozenset(
+        hash_value(each[0], plaintexts[each]) if each in plaintexts else hash_value(f"\0{each[0]}", each[1])
+        for each in values.items()
+    )

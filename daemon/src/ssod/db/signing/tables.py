@@ -20,6 +20,8 @@ from ssod.schemas.applications import Flags
 Columns = Mapping[Any, Any]
 # The encrypted values of a configuration or mapping, by field.
 Envelopes = Mapping[str, bytes]
+# Values of one configuration or mapping that are decrypted already, by field and envelope.
+Plaintexts = Mapping[tuple[str, bytes], bytes]
 
 PRINCIPAL_COLUMNS = ("administrators", "users")
 HISTORY_COLUMNS = ("history_versions", "history_days", "created_at")
@@ -51,6 +53,10 @@ class SignedTable(NamedTuple):
     @property
     def key_columns(self) -> list[str]:
         return self.table.primary_key.columns.keys()
+
+    @property
+    def signed_columns(self) -> tuple[str, ...]:
+        return self.columns + self.optional_columns
 
     @property
     def signing_key_id(self) -> ColumnElement[bytes]:

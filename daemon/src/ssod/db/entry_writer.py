@@ -1,0 +1,271 @@
+"""The one writer of configurations and mappings: it checks the old row, records the history, signs, writes and announces.
+
+However many entries there are, it reads with one statement and writes with another. Callers limit the size of a batch.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import NamedTuple
+
+from sqlalchemy import func, select
+
+from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
+from ssod.core.mappings import mapping_problem, requires_unique_external_ids
+from ssod.db import schema as t
+from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
+from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change
+from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
+from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
+from ssod.db.records import Application
+from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
+from ssod.db.write_basis import WriteBasis, read_write_basis
+from ssod.errors import InvalidValue, StaleMasterSecret, VersionConflict
+
+
+class WriteOptions(NamedTuple):
+    """`if_version` is the version to replace, and 0 means that there must be none. With `is_cas`, it is OpenBao's check-and-set: a
+    deleted version counts, and equal values make a new version too.
+
+    With `merge`, the other fields keep their values, except for those in `remove`. `restored` is the old version that comes back.
+    """
+
+    if_version: int | None = None
+    is_cas: bool = False
+    merge: bool = False
+    remove: Collection[str] = ()
+    must_exist: bool = False
+    restored: int | None = None
+    is_undelete: bool = False
+
+
+@dataclass(frozen=True, kw_only=True, slots=True, repr=False)
+class EntryWrite:
+    """`attributes` are the signed columns of the entry's row, and a missing one is NULL. `plaintexts` has those old and new values
+    that the caller has decrypted already.
+    """
+
+    application: str
+    name: str
+    envelopes: Envelopes
+    options: WriteOptions
+    attributes: Columns = field(default_factory=dict)
+    plaintexts: Plaintexts = field(default_factory=dict)
+
+
+class WriteContext(NamedTuple):
+    """`key_id` is the secret that has encrypted the new values, or None if there are none."""
+
+    key_id: bytes | None
+    author: Author
+    now: datetime
+
+
+class WrittenEntry(NamedTuple):
+    """`attributes` names the other things that have changed."""
+
+    version: int
+    changes: Changes
+    updated_at: datetime
+    attributes: Sequence[str] = ()
+
+    @property
+    def changed_names(self) -> list[str]:
+        return [*self.changes.names, *self.attributes]
+
+
+def write_entries(
+    connection: SigningConnection,
+    kind: EntryKind,
+    writes: Sequence[EntryWrite],
+    context: WriteContext,
+    applications: ApplicationCache,
+) -> list[WrittenEntry]:
+    """Store a new version of each entry. The transaction must have locked the environment.
+
+    Raises StaleMasterSecret unless the new values are encrypted with the current secret (promise 6). Also raises
+    ApplicationNotFound, VersionConflict, the NotFound of the kind, and InvalidValue if an application cannot have an entry.
+    """
+    if not writes:
+        return []
+    if len(writes) > MAX_ANNOUNCED_CHANGES:
+        connection.signer.skip_unseen()
+    basis = read_write_basis(connection, kind, [(each.application, each.name) for each in writes])
+    if context.key_id not in (None, basis.current_key_id):
+        raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
+    live = applications.read_live(connection, basis.applications)
+    _require_fit(kind, writes, live)
+    _require_expected_versions(connection, kind, writes, live, basis)
+    history = HistoryWriter(connection, context.author, basis.next_history_time, batch_size=len(writes))
+    written = [_add_write(history, kind, live[each.application], each, basis, context) for each in writes]
+    history.rows.send(connection)
+    return written
+
+
+def _add_write(
+    history: HistoryWriter,
+    kind: EntryKind,
+    application: Application,
+    write: EntryWrite,
+    basis: WriteBasis,
+    context: WriteContext,
+) -> WrittenEntry:
+    table, signer, rows, options = ENTRY_TABLES[kind], history.connection.signer, history.rows, write.options
+    stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
+    old = open_entry(signer, kind, application, stored, write.plaintexts) if stored else OpenedEntry({}, None, False)
+    kept: dict[str, bytes] = {}
+    if stored is not None and options.merge:
+        if old.is_rejected:
+            signer.require(table, stored.row, stored.envelopes)
+        wanted = {each.name for each in application.fields}.difference(options.remove, write.envelopes)
+        kept = {name: each for name, each in stored.envelopes.items() if name in wanted}
+
+    key = dict(zip(table.key_columns, (write.application, write.name), strict=True))
+    plaintexts = {**old.plaintexts, **signer.decrypt_values(table, key, write.envelopes, write.plaintexts)}
+    changes, attributes = Changes(sorted(write.envelopes), [], []), []
+    if stored is not None and not old.is_rejected:
+        # A value that cannot be decrypted is compared as a ciphertext.
+        before, after = (
+            {name: plaintexts.get((name, each), each) for name, each in envelopes.items()}
+            for envelopes in (stored.envelopes, {**kept, **write.envelopes})
+        )
+        changes = diff_fields(before, after)
+        attributes = [name for name in table.signed_columns if stored.row[name] != write.attributes.get(name)]
+
+    current = stored.version if stored else 0
+    change = EntryChange(
+        name=write.name,
+        action=write_action(current, options.restored, undelete=options.is_undelete),
+        current=current,
+        content=old.content,
+        fields=[*changes.names, *attributes],
+        removed=changes.removed,
+        restored=options.restored,
+    )
+    version = history.record(application, kind, change, newest)
+    row = {
+        **key,
+        **{name: write.attributes.get(name) for name in table.signed_columns},
+        "version": version,
+        "updated_at": context.now,
+    }
+    if kind == "mapping":
+        row["exclusive_id"] = row["external_id"] if requires_unique_external_ids(application.type) else None
+    rows.put(table.table, signer.sign(table, row, stored.row if stored else None, {**kept, **write.envelopes}, plaintexts))
+    values = value_table(kind)
+    for name, envelope in write.envelopes.items():
+        rows.put(values, {**key, "field": name, "key_id": context.key_id, "envelope": envelope})
+    for name in stored.envelopes.keys() - kept.keys() - write.envelopes.keys() if stored else ():
+        rows.delete(values, {**key, "field": name})
+    rows.announce(Change(kind, write.application, write.name))
+    return WrittenEntry(version, changes, context.now, attributes)
+
+
+def _require_fit(kind: EntryKind, writes: Sequence[EntryWrite], applications: Mapping[str, Application]) -> None:
+    problems = []
+    for each in writes:
+        application = applications[each.application]
+        if kind == "config":
+            require_config_store(application)
+            require_declared_fields(application, each.envelopes)
+        elif problem := mapping_problem(application.type, {one.name for one in application.fields}, each.name, each.envelopes):
+            problems.append((application.name, f"{each.name}: {problem}"))
+    if problems:
+        raise InvalidValue("application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _, text in problems])
+
+
+def _require_expected_versions(
+    connection: SigningConnection,
+    kind: EntryKind,
+    writes: Sequence[EntryWrite],
+    applications: Mapping[str, Application],
+    basis: WriteBasis,
+) -> None:
+    conflicts = []
+    for each in writes:
+        key, expected = (each.application, each.name), each.options.if_version
+        stored = basis.entries.get(key)
+        if stored is None and each.options.must_exist:
+            raise entry_not_found_error(kind, *key)
+        found = stored.version if stored else 0
+        if stored is None and each.options.is_cas:
+            found = _deleted_version(connection, applications[each.application], each, basis.newest[key])
+        if expected not in (None, found):
+            conflicts.append((each, f"is at version {found}, and version {expected} was expected"))
+    if conflicts:
+        first, text = conflicts[0]
+        raise VersionConflict(
+            f"{ENTRY_NOUNS[kind]} {first.application}/{first.name} {text}",
+            next_step="read it again and repeat the change",
+            conditions=[f"{each.name}: it {text}" for each, text in conflicts] if kind == "mapping" else [],
+        )
+
+
+def _deleted_version(connection: SigningConnection, application: Application, write: EntryWrite, newest: NewestVersions) -> int:
+    """The version that OpenBao's clients see of a deleted configuration. They see none of another application with this name."""
+    periods = read_periods(connection, application.name).since(application.created_at)
+    entry = select(func.max(t.history.c.version)).filter_by(application=application.name, kind="config", name=write.name)
+    own = connection.scalar(entry.where(is_in_periods(periods))) or 0
+    if write.options.if_version:
+        return own if own == write.options.if_version else newest.recorded
+    return own if newest.kept and own == newest.recorded else 0
+
+
+def delete_entries(
+    connection: SigningConnection, kind: EntryKind, application: Application, versions: Mapping[str, int | None], author: Author
+) -> dict[str, int]:
+    """Move entries into the history, and return their versions by name. Leaves out an entry that does not exist, or is not at its
+    version in `versions`. There, None means any.
+    """
+    table = ENTRY_TABLES[kind]
+    history, basis = _begin(connection, kind, application, versions, author)
+    numbers = {}
+    for (_, name), stored in basis.entries.items():
+        if versions[name] in (None, stored.version):
+            content = open_entry(connection.signer, kind, application, stored).content
+            change = EntryChange(name=name, action="delete", current=stored.version, content=content)
+            numbers[name] = history.record(application, kind, change, basis.newest[application.name, name])
+            for each in (value_table(kind), table.table):
+                history.rows.delete(each, _key_of(kind, stored))
+            connection.signer.delete(table, stored.row)
+            history.rows.announce(Change(kind, application.name, name))
+    history.rows.send(connection)
+    return numbers
+
+
+def delete_fields(
+    connection: SigningConnection,
+    kind: EntryKind,
+    application: Application,
+    names: Collection[str],
+    fields: Collection[str],
+    author: Author,
+) -> None:
+    """Each entry that has one of these fields gets a new version. Its signature stays valid without these values."""
+    table = ENTRY_TABLES[kind].table
+    history, basis = _begin(connection, kind, application, names, author)
+    for (_, name), stored in basis.entries.items():
+        if removed := sorted(stored.envelopes.keys() & set(fields)):
+            content = open_entry(connection.signer, kind, application, stored).content
+            change = EntryChange(
+                name=name, action="change", current=stored.version, content=content, fields=removed, removed=removed
+            )
+            # A rollback of the application may need the oldest version next.
+            version = history.record(application, kind, change, basis.newest[application.name, name], trim=False)
+            history.rows.put(table, {column.name: stored.row[column.name] for column in table.c} | {"version": version})
+            for each in removed:
+                history.rows.delete(value_table(kind), _key_of(kind, stored) | {"field": each})
+            history.rows.announce(Change(kind, application.name))
+    history.rows.send(connection)
+
+
+def _begin(
+    connection: SigningConnection, kind: EntryKind, application: Application, names: Collection[str], author: Author
+) -> tuple[HistoryWriter, WriteBasis]:
+    basis = read_write_basis(connection, kind, [(application.name, name) for name in names])
+    return HistoryWriter(connection, author, basis.next_history_time, batch_size=len(names)), basis
+
+
+def _key_of(kind: EntryKind, stored: StoredEntry) -> dict[str, str]:
+    return {name: stored.row[name] for name in ENTRY_TABLES[kind].key_columns}

@@ -1,0 +1,65 @@
+"""Reads with one statement all that a write of configurations or mappings depends on."""
+
+from collections.abc import Sequence
+from functools import cache
+from typing import NamedTuple
+
+from sqlalchemy import TextualSelect, column, text
+
+from ssod.core.history import EntryKind
+from ssod.db.applications import ApplicationStamp
+from ssod.db.bulk import encode_pairs
+from ssod.db.clock import SQL_NOW_SECONDS
+from ssod.db.entries import ENTRY_TABLES, StoredEntry, value_table
+from ssod.db.history import NEWEST_TIME_SQL, EntryKey, NewestVersions, choose_history_time, newest_versions_sql
+from ssod.db.signing.connection import SigningConnection
+
+
+class WriteBasis(NamedTuple):
+    """`entries` are not checked yet, and leave out those that do not exist."""
+
+    current_key_id: bytes | None
+    next_history_time: int
+    applications: dict[str, ApplicationStamp]
+    entries: dict[EntryKey, StoredEntry]
+    newest: dict[EntryKey, NewestVersions]
+
+
+@cache
+def _basis_query(dialect: str, kind: EntryKind) -> TextualSelect:
+    table, values, name = ENTRY_TABLES[kind].table, value_table(kind), ENTRY_TABLES[kind].key_columns[1]
+    sql = f"""
+        SELECT (SELECT current_key_id FROM environment), ({NEWEST_TIME_SQL}), (SELECT {SQL_NOW_SECONDS[dialect].name}),
+          n.*, a.version, a.signature, v.field, v.envelope, {", ".join(f"e.{each.name}" for each in table.c)}
+        FROM ({newest_versions_sql(dialect, kind)}) AS n
+        LEFT JOIN application AS a ON a.name = n.application
+        LEFT JOIN {table.name} AS e ON e.application = n.application AND e.{name} = n.name
+        LEFT JOIN {values.name} AS v ON v.application = e.application AND v.{name} = e.{name}
+    """  # noqa: S608  our own tables
+    return text(sql).columns(*(column(f"basis{number}") for number in range(_FIRST_ENTRY_COLUMN)), *table.c)
+
+
+_FIRST_ENTRY_COLUMN = 11
+
+
+def read_write_basis(connection: SigningConnection, kind: EntryKind, keys: Sequence[EntryKey]) -> WriteBasis:
+    """Call this after the lock, with at least one key."""
+    table = ENTRY_TABLES[kind]
+    rows = connection.execute(_basis_query(connection.dialect.name, kind), {"keys": encode_pairs(keys)}).all()
+    key_id, newest_time, clock = rows[0][:3]
+    basis = WriteBasis(key_id, choose_history_time(connection, newest_time, clock), {}, {}, {})
+    wanted = set(keys)
+    for row in rows:
+        application, name, recorded, kept, version, signature, field, envelope = row[3:_FIRST_ENTRY_COLUMN]
+        key = application, name
+        if key not in wanted:  # the database could answer with another entry, which has a valid signature
+            continue
+        if key not in basis.newest:
+            basis.newest[key] = NewestVersions(recorded or 0, kept or 0)
+            basis.applications[application] = ApplicationStamp(version, signature)
+            columns = dict(zip(table.table.c.keys(), row[_FIRST_ENTRY_COLUMN:], strict=True))
+            if table.row_id(columns).key == key and columns["version"] is not None:
+                basis.entries[key] = StoredEntry(columns, {})
+        if field is not None and key in basis.entries:
+            basis.entries[key].envelopes[field] = envelope
+    return basis
