@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 from concurrently import run_concurrently
+from config_rows import put_config
 from keys import counting_random, secret
 from sqlalchemy import func, insert, select, text
 from waiting import LIMIT
@@ -60,7 +61,7 @@ def configs(repository: ApplicationRepository, with_secret: Database) -> ConfigR
 
 
 def put(configs: ConfigRepository, record: ConfigRecord, key_id: bytes, if_version: int) -> int:
-    return configs.put_config(record, key_id, WriteOptions(if_version)).version
+    return put_config(configs, record, key_id, WriteOptions(if_version)).version
 
 
 def test_application_is_stored_unchanged(repository: ApplicationRepository) -> None:
@@ -106,10 +107,10 @@ def test_error_names_the_missing_application_or_configuration(repository: Applic
 def test_configuration_can_be_stored_replaced_and_deleted(configs: ConfigRepository) -> None:
     """A new version replaces all fields. Fields that it does not contain are deleted."""
     assert put(configs, config(host=b"h", password=b"p"), KEY, 0) == 1
-    assert configs.get_config("sftp", "in") == config(version=1, host=b"h", password=b"p")
+    assert configs.get_config("sftp", "in").record == config(version=1, host=b"h", password=b"p")
     later = NOW + timedelta(hours=1)
     assert put(configs, config(host=b"h2")._replace(updated_at=later), KEY, 1) == 2
-    assert configs.get_config("sftp", "in") == config(version=2, host=b"h2")._replace(updated_at=later)
+    assert configs.get_config("sftp", "in").record == config(version=2, host=b"h2")._replace(updated_at=later)
     assert configs.delete_config("sftp", "in") == 2
     assert configs.list_configs("sftp") == []
 
@@ -117,7 +118,7 @@ def test_configuration_can_be_stored_replaced_and_deleted(configs: ConfigReposit
 def test_empty_configuration_can_be_stored(configs: ConfigRepository) -> None:
     """A configuration without properties exists, and has a version."""
     assert put(configs, config(), KEY, 0) == 1
-    assert configs.get_config("sftp", "in").envelopes == {}
+    assert configs.get_config("sftp", "in").record.envelopes == {}
 
 
 def test_list_of_configurations_contains_fields_but_no_values(configs: ConfigRepository) -> None:
@@ -136,7 +137,7 @@ def test_configuration_is_refused_unless_its_key_is_current(configs: ConfigRepos
     for key in (OTHER, bytes(16), b""):
         with pytest.raises(StaleMasterSecret):
             put(configs, config(host=b"new"), key, 1)
-    assert configs.get_config("sftp", "in") == config(version=1, host=b"h")
+    assert configs.get_config("sftp", "in").record == config(version=1, host=b"h")
 
 
 def test_write_is_refused_if_the_key_changes_meanwhile(configs: ConfigRepository, with_secret: Database) -> None:
@@ -163,7 +164,7 @@ def test_configuration_is_refused_if_the_version_is_wrong(configs: ConfigReposit
     put(configs, config(host=b"h"), KEY, 0)
     with pytest.raises(VersionConflict):
         put(configs, config(host=b"new"), KEY, expected)
-    assert configs.get_config("sftp", "in").envelopes == {"host": b"h"}
+    assert configs.get_config("sftp", "in").record.envelopes == {"host": b"h"}
 
 
 def test_only_one_of_many_simultaneous_writes_succeeds(open_database: Callable[[], Database], configs: ConfigRepository) -> None:
@@ -173,7 +174,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(open_database: Callable[[
         outcomes = run_concurrently([partial(put, w, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
         assert outcomes.count(version + 1) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7
-        assert configs.get_config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
+        assert configs.get_config("sftp", "in").record.envelopes == {"host": b"%d" % outcomes.index(version + 1)}
 
 
 def test_only_one_of_many_simultaneous_creations_succeeds(open_database: Callable[[], Database]) -> None:
@@ -197,7 +198,7 @@ def test_application_with_data_is_deleted_only_on_request(repository: Applicatio
     assert all(option in (refused.value.next_step or "") for option in ("`--with-data`", "`data_loss: accept`"))
     repository.delete("sftp", with_data=True)
     assert [application.name for application in repository.list_all()] == ["other"]
-    assert configs.get_config("other", "in").envelopes == {"host": b"h"}
+    assert configs.get_config("other", "in").record.envelopes == {"host": b"h"}
     repository.put(SFTP, 0)
     assert configs.list_configs("sftp") == []
 

@@ -156,10 +156,10 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
             assert refusal.value.conditions == lost
         told = await put(m1, without, accept=True, dry_run=True)
         assert told[1].destroys == list(lost)
-        assert set(m1.config_repository.get_config("payroll", "in").envelopes) == {"host", "password"}
+        assert set(m1.config_repository.get_config("payroll", "in").record.envelopes) == {"host", "password"}
         application, plan = await put(m1, without, accept=True)
         assert (plan, application) == (told[1], told[0]._replace(version=2))
-        record = m1.config_repository.get_config("payroll", "in")
+        record = m1.config_repository.get_config("payroll", "in").record
         assert (set(record.envelopes), record.version) == ({"host"}, 2)
 
     run(scenario)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 import pytest
+from config_rows import put_config
 from keys import secret
 from query_plans import record_plans
 from sqlalchemy import func, select
@@ -87,7 +88,7 @@ def write(database: Database, name: str) -> None:
         mapping = Mapping("group:new", "x", 0, False, False, 0, NOW, {"password": KEY})
         MappingRepository(database).put(name, [MappingChange(mapping, {"password": b"p"})], KEY, NOW)
     else:
-        ConfigRepository(database).put_config(ConfigRecord(name, "new", 0, NOW, {"password": b"p"}), KEY, WriteOptions(0))
+        put_config(ConfigRepository(database), ConfigRecord(name, "new", 0, NOW, {"password": b"p"}), KEY, WriteOptions(0))
 
 
 @pytest.mark.parametrize("name", ["store", "people"])

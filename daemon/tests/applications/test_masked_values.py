@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import msgspec
 import pytest
+from config_rows import put_config
 from history_fixtures import OWNER, USER, define, write
 from simulation import ADMIN, Host, World
 from simulation_fixtures import Run
 from timeline import Timeline
 
 from ssod.applications.configs import DecryptedConfig
-from ssod.core.history import UNKNOWN_AUTHOR
 from ssod.db.entry_writer import WriteOptions
 from ssod.errors import ApplicationDisabled, ConfigNotFound, RowNotTrusted, SsoDisabled
 
@@ -79,13 +79,13 @@ def test_merge_checks_the_stored_row_again_in_its_transaction(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1 = await server_with_values(world)
-        record, key_id = m1.config_repository.get_config("store", "in"), m1.node.keyring_for_decryption().current.id
+        record, key_id = m1.config_repository.get_config("store", "in").record, m1.node.keyring_for_decryption().current.id
         merge, options = record._replace(envelopes={}), WriteOptions(merge=True, must_exist=True)
         Timeline(world).sql("UPDATE config SET signature = NULL")
         with pytest.raises(RowNotTrusted):
-            m1.config_repository.put_config(merge, key_id, options, UNKNOWN_AUTHOR)
+            put_config(m1.config_repository, merge, key_id, options)
         await m1.config_writer.delete(OWNER, "store", "in", dry_run=False)
         with pytest.raises(ConfigNotFound):
-            m1.config_repository.put_config(merge, key_id, options, UNKNOWN_AUTHOR)
+            put_config(m1.config_repository, merge, key_id, options)
 
     run(scenario)

@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 
 import psycopg
 import pytest
+from config_rows import put_config
 from keys import secret
 from waiting import LIMIT
 
@@ -82,7 +83,7 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
         (lambda: applications.put(store, None), []),
         (lambda: applications.put(people, None), [Change("application", "people")]),
         (
-            lambda: ConfigRepository(database).put_config(ConfigRecord("store", "in", 0, NOW, {"a": b"e"}), KEY, WriteOptions(0)),
+            lambda: put_config(ConfigRepository(database), ConfigRecord("store", "in", 0, NOW, {"a": b"e"}), KEY, WriteOptions(0)),
             [Change("config", "store", "in")],
         ),
         (lambda: units.put(grant, dry_run=True), []),

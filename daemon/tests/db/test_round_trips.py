@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from config_rows import put_config
 from databases import create_schema
 from keys import secret
 from postgres import Postgres
@@ -39,8 +40,8 @@ def database(postgres: Postgres) -> Iterator[Database]:
     environment.activate_master("m1", 0, None)
     environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), FIELDS, 0), None)
-    ConfigRepository(made).put_config(
-        ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, WriteOptions(0)
+    put_config(
+        ConfigRepository(made), ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, WriteOptions(0)
     )
     yield made
     made.dispose()
@@ -59,7 +60,7 @@ def test_reading_a_configuration_takes_one_query(database: Database, postgres: P
     repository = ConfigRepository(database)
     log = postgres.directory / "log"
     assert len(statements(log, lambda: repository.get_config("app", "in"))) == 1
-    assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)
+    assert len(repository.get_config("app", "in").record.envelopes) == len(FIELDS)
 
 
 def test_reading_credentials_takes_one_query(database: Database, postgres: Postgres) -> None:
@@ -90,4 +91,4 @@ def test_read_is_repeated_if_its_connection_was_closed(database: Database, postg
     repository = ConfigRepository(database)
     repository.get_config("app", "in")
     postgres.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'ssod'")
-    assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)
+    assert len(repository.get_config("app", "in").record.envelopes) == len(FIELDS)

@@ -11,6 +11,7 @@ import pytest
 from alembic import command
 from alembic.config import Config
 from concurrently import run_concurrently
+from config_rows import put_config
 from keys import secret
 from postgres import Postgres
 from sqlalchemy import text
@@ -54,7 +55,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
 
     def write(name: str) -> None:
         for version in range(5):
-            ConfigRepository(database).put_config(ConfigRecord("app", name, 0, NOW, {"host": b"e"}), KEY, WriteOptions(version))
+            put_config(ConfigRepository(database), ConfigRecord("app", name, 0, NOW, {"host": b"e"}), KEY, WriteOptions(version))
 
     def confirm() -> None:
         for _ in range(5):

@@ -7,13 +7,15 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 import pytest
+from config_rows import put_config
 from keys import secret
 from query_plans import record_plans
-from sqlalchemy import insert, text
+from sqlalchemy import event, insert, text
 
 from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, Mapping, MasterKeyRecord, UnitCredential
 from ssod.db.schema import master_key
@@ -83,6 +85,27 @@ def fill_store(database: Database, ciphertext: bytes = b"e") -> StoreRows:
     rows.roles["sso_auditor"] = frozenset({"user:eve"})
     store.write_rows(rows, KEY, NOW, [])
     return rows._replace(applications=sorted(rows.applications))
+
+
+@pytest.mark.parametrize("moment", ["before the search", "after the search"])
+def test_field_is_not_removed_if_it_has_got_a_value_meanwhile(database: Database, moment: str) -> None:
+    """The search for values takes no lock."""
+    fill_store(database)
+    store, configs = ImportRepository(database), ConfigRepository(database)
+    application = ApplicationRepository(database).put(Application("app", "", "", False, (), (), (Field("a"), Field("b")), 0), None)
+    rows = StoreRows([application._replace(fields=(Field("a"),))], {}, [], [], [])
+    replaced = ReplacedRows(rows, store.find_existing(rows))
+
+    def write_value(*_: object) -> None:
+        put_config(configs, ConfigRecord("app", "in", 0, NOW, {"b": b"e"}), KEY, WriteOptions())
+
+    if moment == "before the search":
+        write_value()
+    else:
+        event.listen(database.engine, "checkin", write_value, once=True)
+    with pytest.raises(VersionConflict, match="the data of an application"):
+        store.write_rows(StoreRows.empty(), None, NOW, replaced.before.applications, replaced=replaced)
+    assert configs.get_config("app", "in").record.envelopes == {"b": b"e"}
 
 
 def test_entries_are_refused_unless_their_key_is_current(database: Database) -> None:

@@ -19,6 +19,7 @@ from ssod.core.history import UNKNOWN_AUTHOR, split_page
 from ssod.core.namesakes import ALL_TIMES
 from ssod.core.restore import Target
 from ssod.db import schema as t
+from ssod.db.entry_writer import WriteOptions
 from ssod.errors import Forbidden, MappingDisabled, RollbackRefused, VersionConflict, VersionNotFound, WouldLoseData
 from ssod.history.repository import HistoryRepository
 from ssod.history.restore_repository import RestoreRepository
@@ -32,6 +33,26 @@ def all_stored_bytes(host: Host) -> list[bytes]:
     with host.database.read_only_connection() as connection:
         rows = [row for table in t.metadata.sorted_tables for row in connection.execute(select(table))]
     return [cell for row in rows for cell in row if isinstance(cell, bytes)]
+
+
+def test_writes_that_share_a_transaction_keep_their_authors_and_their_errors(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        callers = {f"c{number}": each for number, each in enumerate((ADMIN, OWNER) * 4)}
+        puts = (
+            m1.config_writer.put(each, "store", name, {"host": name}, WriteOptions(), dry_run=False)
+            for name, each in callers.items()
+        )
+        await asyncio.gather(*puts)
+        for name, each in callers.items():
+            (version,) = (await m1.history.history(OWNER, config(name))).versions
+            assert (version.written and version.written.caller, await read(m1, name)) == (each.caller.name, (1, {"host": name}))
+
+        results = await asyncio.gather(
+            *(write(m1, name, {"host": "new"}, if_version=1) for name in [*callers] * 2), return_exceptions=True
+        )
+        assert (results.count(2), sum(isinstance(each, VersionConflict) for each in results)) == (8, 8)
+
+    on_servers(scenario)
 
 
 def test_history_names_the_author_the_server_and_the_fields(on_servers: OnServers) -> None:

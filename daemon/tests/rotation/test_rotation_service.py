@@ -185,7 +185,7 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
         next_key = await rotate(m1)
         assert s1.node.key_id != next_key.hex()
         await write_config(s1, "in", "value")
-        assert read_envelope_key_id(ConfigRepository(m1.database).get_config("app", "in").envelopes["x"]) == next_key
+        assert read_envelope_key_id(ConfigRepository(m1.database).get_config("app", "in").record.envelopes["x"]) == next_key
         assert await read_config(m1, "in") == "value"
 
     run(scenario)

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
-from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource, draw_nonces
 from ssod.core.history import Changes, diff_fields
 from ssod.db.signing.tables import Plaintexts
 
@@ -25,7 +25,8 @@ class Ciphertexts(NamedTuple):
 
 
 def encrypt_fields(keyring: Keyring, place: PlaceOfField, values: Mapping[str, str], random: RandomBytesSource) -> dict[str, bytes]:
-    return {field: keyring.encrypt(place(field), value.encode(), random) for field, value in values.items()}
+    nonces = draw_nonces(random, len(values))
+    return {field: keyring.encrypt(place(field), value.encode(), nonces) for field, value in values.items()}
 
 
 def diff_encrypted_fields(

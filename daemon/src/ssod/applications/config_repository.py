@@ -1,26 +1,34 @@
 """Reads and writes configurations in the SSO database. Values go in and out encrypted."""
 
+from collections.abc import Sequence
 from datetime import datetime
+from typing import NamedTuple
 
-from sqlalchemy import bindparam, select
+from sqlalchemy import select
 
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
+from ssod.db.bulk import encode_pairs
 from ssod.db.clock import as_utc
 from ssod.db.database import Database, Repository
-from ssod.db.entries import StoredEntry, entry_not_found_error
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry, delete_entries, write_entries
+from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
+from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, write_entries
+from ssod.db.history import EntryKey
 from ssod.db.records import ConfigEntry, ConfigRecord
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
 from ssod.errors import NotFound
 
-_CONFIG_QUERY = (
-    select(t.config, t.config_value.c.field, t.config_value.c.envelope)
-    .outerjoin(t.config_value)
-    .where(t.config.c.application == bindparam("application"), t.config.c.name == bindparam("name"))
-)
+
+class OpenedConfig(NamedTuple):
+    """`plaintexts` are the values that the check of the signature has decrypted."""
+
+    record: ConfigRecord
+    plaintexts: Plaintexts
+
+    def __repr__(self) -> str:
+        return f"OpenedConfig({self.record.application}/{self.record.name})"
 
 
 def config_not_found_error(application: str, name: str) -> NotFound:
@@ -61,56 +69,36 @@ class ConfigRepository(Repository):
         )
         return as_utc(rows[0].updated_at) if rows else None
 
-    def _read(self, application: str, name: str) -> StoredEntry:
-        rows = self._database.fetch_all(_CONFIG_QUERY, {"application": application, "name": name})
-        # Compare the names again: the database could answer with another configuration, which has a valid signature.
-        if not rows or (rows[0].application, rows[0].name) != (application, name):
+    def _read(self, keys: Sequence[EntryKey]) -> dict[EntryKey, StoredEntry]:
+        query = entries_query(self._database.dialect_name, "config")
+        return entries_from_rows("config", self._database.fetch_all(query, {"keys": encode_pairs(keys)}))
+
+    def get_config(self, application: str, name: str) -> OpenedConfig:
+        """Read a configuration with one request to the database. Raises ConfigNotFound, and the errors of `RowSigner.require`."""
+        signer = RowSigner(self._database.rights)
+        stored = self._read([(application, name)]).get((application, name))
+        if stored is None:
             raise config_not_found_error(application, name)
-        return StoredEntry(rows[0]._mapping, {row.field: row.envelope for row in rows if row.field is not None})
+        plaintexts = signer.decrypt_values(CONFIGS, *stored) if signer.is_checked else {}
+        signer.require(CONFIGS, *stored, plaintexts)
+        return OpenedConfig(config_from_row(*stored), plaintexts)
 
-    def get_config(self, application: str, name: str) -> ConfigRecord:
-        """Read a configuration with its values, with a single request to the database. Raises ConfigNotFound, and the errors of
-        `RowSigner.require`.
-        """
-        signer = RowSigner(self._database.rights)
-        row, envelopes = self._read(application, name)
-        signer.require(CONFIGS, row, envelopes)
-        return config_from_row(row, envelopes)
+    def find_to_replace(self, keys: Sequence[EntryKey]) -> list[OpenedConfig | None]:
+        """Like `get_config`, but it returns a rejected configuration as such."""
+        signer, found = RowSigner(self._database.rights), self._read(keys)
 
-    def get_to_replace(self, application: str, name: str) -> tuple[ConfigRecord, Plaintexts]:
-        """Like `get_config`, but it returns a rejected configuration as such. It also returns the values that it has decrypted."""
-        signer = RowSigner(self._database.rights)
-        row, envelopes = self._read(application, name)
-        plaintexts = signer.decrypt_values(CONFIGS, row, envelopes)
-        if cause := signer.check_to_replace(CONFIGS, row, envelopes, plaintexts):
-            return config_from_row(row, {})._replace(rejected=cause), {}
-        return config_from_row(row, envelopes), plaintexts
+        def open_config(stored: StoredEntry) -> OpenedConfig:
+            plaintexts = signer.decrypt_values(CONFIGS, *stored)
+            if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts):
+                return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {})
+            return OpenedConfig(config_from_row(*stored), plaintexts)
 
-    def put_config(
-        self,
-        desired: ConfigRecord,
-        key_id: bytes,
-        options: WriteOptions,
-        author: Author = UNKNOWN_AUTHOR,
-        plaintexts: Plaintexts | None = None,
-    ) -> WrittenEntry:
-        """Store a configuration whose values were encrypted with the secret `key_id`. Raises the errors of `write_entries`."""
-        write = EntryWrite(
-            application=desired.application,
-            name=desired.name,
-            envelopes=desired.envelopes,
-            options=options,
-            plaintexts=plaintexts or {},
-        )
+        return [open_config(found[key]) if key in found else None for key in keys]
+
+    def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:
+        """Store all of them, or none. Raises the errors of `write_entries`."""
         with self._database.write_transaction() as connection:
-            (written,) = write_entries(
-                connection,
-                "config",
-                [write],
-                WriteContext(key_id=key_id, author=author, now=desired.updated_at),
-                self._applications,
-            )
-        return written
+            return write_entries(connection, "config", writes, self._applications)
 
     def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR, version: int = 0) -> int:
         """Delete a configuration, and return its version. Raises ConfigNotFound, also if `version` is neither 0 nor that one."""

@@ -4,10 +4,11 @@ from functools import partial
 
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
-from ssod.applications.config_repository import ConfigRepository
+from ssod.applications.config_repository import ConfigRepository, config_not_found_error
 from ssod.applications.configs import format_envelope_key_ids
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
+from ssod.common.batcher import MAX_BATCH_ITEMS, Batcher
 from ssod.common.ports import Call
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
@@ -15,10 +16,10 @@ from ssod.core.history import Changes
 from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.applications import require_declared_fields
-from ssod.db.entry_writer import WriteOptions, WrittenEntry
+from ssod.db.entries import MAX_BATCH_BYTES
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry
 from ssod.db.records import ConfigRecord
 from ssod.db.signing.tables import Plaintexts
-from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 
 
@@ -27,6 +28,8 @@ class ConfigWriter(ServiceBase):
         super().__init__(context)
         self._repository = repository
         self._encryption = encryption
+        self._find = Batcher(context.executor, repository.find_to_replace, lambda key: key)
+        self._write = Batcher(context.executor, repository.put_configs, lambda write: (write.application, write.name))
 
     async def put(
         self,
@@ -59,13 +62,16 @@ class ConfigWriter(ServiceBase):
         async def write(keyring: Keyring) -> WrittenEntry:
             permit.audit("change configuration", subject, keyring.current.id.hex())
             sealed = encrypt_fields(keyring, place, values, self._random)
-            record = ConfigRecord(
-                application=application.name, name=name, version=version, updated_at=self._node.utc_now(), envelopes=sealed
+            entry = EntryWrite(
+                application=application.name,
+                name=name,
+                envelopes=sealed,
+                options=options,
+                context=WriteContext(key_id=keyring.current.id, author=self._author(permit), now=self._node.utc_now()),
+                plaintexts={**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}},
             )
-            known = {**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}}
-            return await self._executor(
-                self._repository.put_config, record, keyring.current.id, options, self._author(permit), known
-            )
+            is_small = sum(map(len, entry.plaintexts.values())) < MAX_BATCH_BYTES // MAX_BATCH_ITEMS
+            return await (self._write(entry) if is_small else self._write.run_alone(entry))
 
         written = await self._encryption.write_with_current_keyring(write)
         permit.audit_new_version(subject, written.version, written.changes.names)
@@ -89,17 +95,16 @@ class ConfigWriter(ServiceBase):
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         self._require_keyring_for_history(application)
         if dry_run:
-            return (await self._executor(self._repository.get_to_replace, application.name, name))[0].version
+            if (stored := await self._find((application.name, name))) is None:
+                raise config_not_found_error(application.name, name)
+            return stored.record.version
         permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._executor(self._repository.delete_config, application.name, name, self._author(permit), version)
 
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:
-        try:
-            stored, plaintexts = await self._executor(self._repository.get_to_replace, application, name)
-        except ConfigNotFound:
-            if options.must_exist:
-                raise
-            return None, {}
-        if stored.rejected is not None and options.merge:
-            raise rejected_row_error(RowId("config", (application, name)), stored.rejected)
-        return stored, plaintexts
+        stored = await self._find((application, name))
+        if stored is None and options.must_exist:
+            raise config_not_found_error(application, name)
+        if stored is not None and stored.record.rejected is not None and options.merge:
+            raise rejected_row_error(RowId("config", (application, name)), stored.record.rejected)
+        return stored or (None, {})

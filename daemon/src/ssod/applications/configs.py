@@ -5,6 +5,7 @@ A cache keeps the encrypted values that this server has read (common/cache.py).
 
 import hashlib
 from collections.abc import Callable, Container, Mapping
+from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
 
@@ -19,6 +20,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.db.changes import Change
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
+from ssod.db.signing.tables import Plaintexts
 from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 
@@ -73,6 +75,15 @@ class _CachedConfig(NamedTuple):
         return sum(map(len, self.record.envelopes.values()))
 
 
+@dataclass(frozen=True, slots=True, repr=False)
+class _ReadConfig:
+    """If this request has read the database itself, `plaintexts` has the values that were decrypted for that."""
+
+    cached: _CachedConfig
+    cached_at: datetime | None
+    plaintexts: Plaintexts
+
+
 def format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
     return ",".join(sorted({cut_key_id(envelope).hex() for envelope in envelopes.values()}))
 
@@ -116,15 +127,19 @@ class ConfigService(ServiceBase):
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.find_time_of_version, application.name, name, version)
 
-    async def _read_through_cache(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
+    async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
+        plaintexts: Plaintexts = {}
+
         async def load() -> _CachedConfig:
-            return _CachedConfig(await self._executor(self._repository.get_config, application.name, name), {})
+            nonlocal plaintexts
+            record, plaintexts = await self._executor(self._repository.get_config, application.name, name)
+            return _CachedConfig(record, {})
 
         cached, cached_at = await self._cache.get_or_load((application.name, (name,)), load)
         if application.deleting:
             record = cached.record._replace(envelopes=application.omit_deleting_fields(cached.record.envelopes))
             cached = _CachedConfig(record, {})
-        return cached, cached_at
+        return _ReadConfig(cached, cached_at, plaintexts)
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
@@ -141,11 +156,11 @@ class ConfigService(ServiceBase):
         None and do nothing.
         """
         application = self._authorizer.cached_application(application_name)
-        if application is None:
+        cached = self._cache.get_fresh((application_name, (name,)))
+        if application is None or cached is None:
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
-        cached = self._cache.get_fresh((application_name, (name,)))
-        sealed = cached.responses.get(reveal) if cached is not None and version in (0, cached.record.version) else None
+        sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
         if sealed is None or sealed.application is not application:
             return None
         keyring = self._node.keyring_for_decryption()
@@ -174,13 +189,14 @@ class ConfigService(ServiceBase):
         application = await self._authorizer.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         key = (application.name, (name,))
-        cached, cached_at = await self._read_through_cache(application, name)
+        read = await self._read_through_cache(application, name)
+        cached = read.cached
         etag = _config_etag(application, cached.record, reveal=reveal)
         if etag in client_etags:
             return ConfigResponse(etag, None)
-        config = self._audit_and_decrypt(permit, application, cached.record, cached_at, reveal=reveal)
+        config = self._audit_and_decrypt(permit, application, read, reveal=reveal)
         body = serialize(config)
-        if cached_at is None and self._cache.get_fresh(key) is cached:
+        if read.cached_at is None and self._cache.get_fresh(key) is cached:
             keyring = self._node.keyring_for_decryption()
             sealed = keyring.encrypt(_cached_response_place(application.name, name, reveal=reveal), body, self._random)
             before = cached.responses.get(reveal)
@@ -195,35 +211,34 @@ class ConfigService(ServiceBase):
         cached = self._cache.get_fresh((application.name, (name,)))
         if cached is not None and cached.record.version < wanted:  # the notification of that write may still be on its way
             self._cache.invalidate(Change("config", application.name, name))
-        return (await self._read_through_cache(application, name))[0].record.version
+        return (await self._read_through_cache(application, name)).cached.record.version
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
         application = await self._authorizer.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
-        cached, cached_at = await self._read_through_cache(application, name)
-        return self._audit_and_decrypt(permit, application, cached.record, cached_at, reveal=reveal)
+        return self._audit_and_decrypt(permit, application, await self._read_through_cache(application, name), reveal=reveal)
 
-    def _audit_and_decrypt(
-        self, permit: Permit, application: Application, record: ConfigRecord, cached_at: datetime | None, *, reveal: bool
-    ) -> DecryptedConfig:
-        keyring = self._node.keyring_for_decryption()
+    def _audit_and_decrypt(self, permit: Permit, application: Application, read: _ReadConfig, *, reveal: bool) -> DecryptedConfig:
+        keyring, record = self._node.keyring_for_decryption(), read.cached.record
         masked = _masked_fields(application, record)
         key_ids = format_envelope_key_ids(record.envelopes)
         permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
-            field: keyring.decrypt(config_place(application.name, record.name, field), envelope).decode()
+            field: (
+                read.plaintexts.get((field, envelope))
+                or keyring.decrypt(config_place(application.name, record.name, field), envelope)
+            ).decode()
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }
-        return DecryptedConfig(record, properties, masked, key_ids, cached_at)
+        return DecryptedConfig(record, properties, masked, key_ids, read.cached_at)
 
     async def reveal_field(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""
         application = await self._authorizer.load_application(application_name)
         self._authorizer.require_application_enabled(application)
-        cached, _ = await self._read_through_cache(application, name)
-        envelope = cached.record.envelopes.get(field)
+        envelope = (await self._read_through_cache(application, name)).cached.record.envelopes.get(field)
         if envelope is None:
             raise ConfigNotFound(f"configuration {application.name}/{name} has no value for {field}", next_step="give it one")
         keyring = self._node.keyring_for_decryption()

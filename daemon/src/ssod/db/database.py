@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from typing import Any
 
-from sqlalchemy import Engine, Row, Select, event, select
+from sqlalchemy import Engine, Executable, Row, event, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
@@ -131,7 +131,7 @@ class Database:
                 connection.exec_driver_sql(_LONG_READ_SETUP_SQL)
             yield connection
 
-    def fetch_all(self, statement: Select[Any], parameters: Mapping[str, Any] | None = None) -> Sequence[Row[Any]]:
+    def fetch_all(self, statement: Executable, parameters: Mapping[str, Any] | None = None) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
         connection is lost, the statement is repeated on another connection.
         """

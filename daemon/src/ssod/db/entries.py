@@ -1,16 +1,17 @@
 """Reads configurations and mappings in the same way: a signed row with its encrypted values."""
 
 import itertools
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any, NamedTuple, TypeVar
 
-from sqlalchemy import Column, Connection, Select, Table, bindparam, select
+from sqlalchemy import Column, Connection, Table, TextualSelect, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import EntryKind
-from ssod.db.bulk import where_any_of
+from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
 from ssod.db.clock import as_utc, to_microseconds
+from ssod.db.history import EntryKey
 from ssod.db.records import Application
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS, MAPPINGS, Columns, Plaintexts, SignedTable
@@ -55,23 +56,37 @@ def name_column(table: Table) -> Column[str]:
 
 
 @cache
-def _entries_query(kind: EntryKind) -> Select[Any]:
-    table, values = ENTRY_TABLES[kind].table, value_table(kind)
-    return select(table, values.c.field, values.c.envelope).outerjoin(values).where(table.c.application == bindparam("application"))
+def entries_query(dialect: str, kind: EntryKind) -> TextualSelect:
+    """Reads the entries with the `keys` of `encode_pairs`. Pass its rows to `entries_from_rows`."""
+    table, values, name = ENTRY_TABLES[kind].table, value_table(kind), ENTRY_TABLES[kind].key_columns[1]
+    columns = f"v.field, v.envelope, {', '.join(f'e.{each.name}' for each in table.c)}"
+    tables = f"{table.name} AS e LEFT JOIN {values.name} AS v ON v.application = e.application AND v.{name} = e.{name}"
+    wanted, is_wanted = f"({WANTED_PAIRS_SQL[dialect]}) AS wanted", f"e.application = wanted.application AND e.{name} = wanted.name"
+    sql = f"SELECT {columns} FROM {wanted} CROSS JOIN {tables} WHERE {is_wanted}"  # noqa: S608  our own tables
+    if dialect == "postgresql":  # search for each key separately, like `where_any_of`
+        sql = f"SELECT found.* FROM {wanted}, LATERAL (SELECT {columns} FROM {tables} WHERE {is_wanted} OFFSET 0) AS found"  # noqa: S608
+    return text(sql).columns(values.c.field, values.c.envelope, *table.c)
+
+
+def entries_from_rows(kind: EntryKind, rows: Iterable[Sequence[Any]]) -> dict[EntryKey, StoredEntry]:
+    """The entries are not checked yet. Take only those that you have asked for: the database could answer with another entry,
+    which has a valid signature.
+    """
+    entries: dict[EntryKey, StoredEntry] = {}
+    for field, envelope, *columns in rows:
+        key = columns[0], columns[1]
+        if key not in entries:
+            entries[key] = StoredEntry(dict(zip(ENTRY_TABLES[kind].column_names, columns, strict=True)), {})
+        if field is not None:
+            entries[key].envelopes[field] = envelope
+    return entries
 
 
 def read_entries(connection: Connection, kind: EntryKind, application: str, names: Collection[str]) -> dict[str, StoredEntry]:
     """The entries by name, not checked yet."""
-    entries: dict[str, StoredEntry] = {}
-    column, wanted = name_column(ENTRY_TABLES[kind].table), set(names)
-    key, query = column.name, where_any_of(connection, _entries_query(kind), column, wanted)
-    for row in connection.execute(query, {"application": application}).mappings():
-        # Compare the names again: the database could answer with another entry, which has a valid signature.
-        if row["application"] == application and row[key] in wanted:
-            entry = entries.setdefault(row[key], StoredEntry(row, {}))
-            if row["field"] is not None:
-                entry.envelopes[row["field"]] = row["envelope"]
-    return entries
+    keys = {(application, name) for name in names}
+    rows = connection.execute(entries_query(connection.dialect.name, kind), {"keys": encode_pairs(keys)})
+    return {key[1]: each for key, each in entries_from_rows(kind, rows).items() if key in keys}
 
 
 def open_entry(

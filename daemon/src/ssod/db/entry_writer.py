@@ -40,6 +40,14 @@ class WriteOptions(NamedTuple):
     is_undelete: bool = False
 
 
+class WriteContext(NamedTuple):
+    """`key_id` is the secret that has encrypted the new values, or None if there are none."""
+
+    key_id: bytes | None
+    author: Author
+    now: datetime
+
+
 @dataclass(frozen=True, kw_only=True, slots=True, repr=False)
 class EntryWrite:
     """`attributes` are the signed columns of the entry's row, and a missing one is NULL. `plaintexts` has those old and new values
@@ -50,16 +58,9 @@ class EntryWrite:
     name: str
     envelopes: Envelopes
     options: WriteOptions
+    context: WriteContext
     attributes: Columns = field(default_factory=dict)
     plaintexts: Plaintexts = field(default_factory=dict)
-
-
-class WriteContext(NamedTuple):
-    """`key_id` is the secret that has encrypted the new values, or None if there are none."""
-
-    key_id: bytes | None
-    author: Author
-    now: datetime
 
 
 class WrittenEntry(NamedTuple):
@@ -76,11 +77,7 @@ class WrittenEntry(NamedTuple):
 
 
 def write_entries(
-    connection: SigningConnection,
-    kind: EntryKind,
-    writes: Sequence[EntryWrite],
-    context: WriteContext,
-    applications: ApplicationCache,
+    connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
 ) -> list[WrittenEntry]:
     """Store a new version of each entry. The transaction must have locked the environment.
 
@@ -92,26 +89,22 @@ def write_entries(
     if len(writes) > MAX_ANNOUNCED_CHANGES:
         connection.signer.skip_unseen()
     basis = read_write_basis(connection, kind, [(each.application, each.name) for each in writes])
-    if context.key_id not in (None, basis.current_key_id):
+    if any(each.context.key_id not in (None, basis.current_key_id) for each in writes):
         raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
     live = applications.read_live(connection, basis.applications)
     _require_fit(kind, writes, live)
     _require_expected_versions(connection, kind, writes, live, basis)
-    history = HistoryWriter(connection, context.author, basis.next_history_time, batch_size=len(writes))
-    written = [_add_write(history, kind, live[each.application], each, basis, context) for each in writes]
+    history = HistoryWriter(connection, writes[0].context.author, basis.next_history_time, batch_size=len(writes))
+    written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
     history.rows.send(connection)
     return written
 
 
 def _add_write(
-    history: HistoryWriter,
-    kind: EntryKind,
-    application: Application,
-    write: EntryWrite,
-    basis: WriteBasis,
-    context: WriteContext,
+    history: HistoryWriter, kind: EntryKind, application: Application, write: EntryWrite, basis: WriteBasis
 ) -> WrittenEntry:
-    table, signer, rows, options = ENTRY_TABLES[kind], history.connection.signer, history.rows, write.options
+    table, signer, rows = ENTRY_TABLES[kind], history.connection.signer, history.rows
+    options, context = write.options, write.context
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
     old = open_entry(signer, kind, application, stored, write.plaintexts) if stored else OpenedEntry({}, None, False)
     kept: dict[str, bytes] = {}

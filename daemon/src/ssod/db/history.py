@@ -2,6 +2,7 @@
 gets its version number here. The transaction must have locked the environment, or otherwise be the only one to change the entry.
 """
 
+import copy
 import itertools
 import os
 from collections.abc import Iterable, Sequence
@@ -115,8 +116,13 @@ def record_to_row(record: ChangeRecord) -> dict[str, Any]:
     return row
 
 
+def split_fields(stored: str) -> list[str]:
+    """The names in the column `fields`. Removed ones keep their prefix."""
+    return stored.split(_FIELD_SEPARATOR) if stored else []
+
+
 def record_from_row(row: Row[Any]) -> ChangeRecord:
-    names = row.fields.split(_FIELD_SEPARATOR) if row.fields else []
+    names = split_fields(row.fields)
     return ChangeRecord(
         **{name: getattr(row, name) for name in ChangeRecord._fields if name not in {"fields", "removed"}},
         fields=tuple(each.removeprefix(_REMOVED_PREFIX) for each in names),
@@ -139,6 +145,14 @@ class HistoryWriter:
         self._max_trimmed = max(1, MAX_TRIMMED_VERSIONS // max(1, batch_size))
         # Each record gets its own time, so that the times give the order of all changes.
         self._times = itertools.count(read_next_history_time(connection) if first_time is None else first_time)
+
+    def with_author(self, author: Author) -> "HistoryWriter":
+        """A writer with the same rows and times."""
+        if author == self._author:
+            return self
+        other = copy.copy(self)
+        other._author = author
+        return other
 
     def next_time(self) -> int:
         return next(self._times)

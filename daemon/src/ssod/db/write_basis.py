@@ -57,7 +57,7 @@ def read_write_basis(connection: SigningConnection, kind: EntryKind, keys: Seque
         if key not in basis.newest:
             basis.newest[key] = NewestVersions(recorded or 0, kept or 0)
             basis.applications[application] = ApplicationStamp(version, signature)
-            columns = dict(zip(table.table.c.keys(), row[_FIRST_ENTRY_COLUMN:], strict=True))
+            columns = dict(zip(table.column_names, row[_FIRST_ENTRY_COLUMN:], strict=True))
             if table.row_id(columns).key == key and columns["version"] is not None:
                 basis.entries[key] = StoredEntry(columns, {})
         if field is not None and key in basis.entries:

@@ -24,9 +24,10 @@ from ssod.db.applications import ApplicationCache, read_applications
 from ssod.db.bulk import is_any_pair
 from ssod.db.changes import Change
 from ssod.db.database import Repository
+from ssod.db.entries import value_table
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, write_entries
 from ssod.db.grant_writer import add_grant, grant_from_row
-from ssod.db.history import HistoryWriter
+from ssod.db.history import NEWEST_TIME_SQL, HistoryWriter, split_fields
 from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.db.signing.connection import SigningConnection
@@ -160,12 +161,14 @@ class ImportRepository(Repository):
         VersionConflict if a new row exists now, or if an application or a row to replace has changed.
         """
         replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty())
+        context = WriteContext(key_id=key_id, author=author, now=now)
+        checked_at = self._require_no_values_in_removed_fields(replaced)
         with self._database.write_transaction() as connection:
             connection.signer.require_keyring()
             connection.signer.skip_unseen()
             for part in (rows, replaced.rows):
                 _require_applications_unchanged(part, read_applications(connection, part.application_names()), checked_applications)
-            if _would_lose_data(connection, replaced):
+            if _would_lose_data(connection, replaced, checked_at):
                 raise _changed_meanwhile("the data of an application")
             before = {each.name: each for each in replaced.before.applications}
             versions = [
@@ -175,17 +178,26 @@ class ImportRepository(Repository):
             insert_applications(connection, rows.applications, author)
             release_accounts(connection, [(each.application, each.sealed.mapping.principal) for each in replaced.rows.mappings])
             for kind in _ENTRY_KINDS:
-                replacements = _entry_writes(kind, replaced.rows, is_new=False)
-                writes = replacements + _entry_writes(kind, rows, is_new=True)
-                written = write_entries(
-                    connection, kind, writes, WriteContext(key_id=key_id, author=author, now=now), ApplicationCache()
-                )
+                replacements = _entry_writes(kind, replaced.rows, context, is_new=False)
+                writes = replacements + _entry_writes(kind, rows, context, is_new=True)
+                written = write_entries(connection, kind, writes, ApplicationCache())
                 versions += [
                     NewVersion(f"{write.application}/{write.name}", each.version, each.changed_names)
                     for write, each in zip(replacements, written, strict=False)
                 ]
             _write_roles_and_grants(connection, rows, replaced, author)
             return versions
+
+    def _require_no_values_in_removed_fields(self, replaced: ReplacedRows) -> int:
+        """This reads all values of an application, so it takes no lock. Returns the time of the last change that it has seen."""
+        if not (removed := _removed_fields(replaced)):
+            return 0
+        with self._database.read_only_connection() as connection:
+            checked_at: int = connection.exec_driver_sql(NEWEST_TIME_SQL).scalar_one()
+            for each in map(value_table, _ENTRY_KINDS):
+                if connection.scalar(select(exists().where(is_any_pair(connection, each.c.application, each.c.field, removed)))):
+                    raise _changed_meanwhile("the data of an application")
+        return checked_at
 
 
 def _changed_meanwhile(subject: str) -> VersionConflict:
@@ -206,21 +218,31 @@ def _find_data_losses(connection: Connection, replaced: ReplacedRows) -> list[st
     return sentences
 
 
-def _would_lose_data(connection: Connection, replaced: ReplacedRows) -> bool:
-    """Like `_find_data_losses`, but it counts nothing, and its number of statements is constant."""
+def _removed_fields(replaced: ReplacedRows) -> list[tuple[str, str]]:
+    stored = {each.name: each for each in replaced.before.applications}
+    return [(each.name, field) for each in replaced.rows.applications for field in removed_fields(stored[each.name], each)]
+
+
+def _would_lose_data(connection: Connection, replaced: ReplacedRows, checked_at: int) -> bool:
+    """Like `_find_data_losses`, but quick. It looks for values of removed fields only among the changes after `checked_at`."""
     stored = {each.name: each for each in replaced.before.applications}
     pairs = [(stored[each.name], each) for each in replaced.rows.applications]
     if any(desired.history.at_least(before.history) != desired.history for before, desired in pairs):
         return True
     retyped = [before.name for before, desired in pairs if before.type != desired.type]
-    removed = [(before.name, field) for before, desired in pairs for field in removed_fields(before, desired)]
     found = [exists().where(each.c.application.in_(retyped)) for each in (t.config, t.mapping, t.unit_credential) if retyped]
-    for each in (t.config_value, t.mapping_value, t.unit_credential) if removed else ():
-        found.append(exists().where(is_any_pair(connection, each.c.application, each.c.field, removed)))
+    if removed := _removed_fields(replaced):
+        grants, history = t.unit_credential.c, t.history.c
+        found.append(exists().where(is_any_pair(connection, grants.application, grants.field, removed)))
+        changes = select(history.application, history.fields).where(history.at > checked_at, history.kind.in_(_ENTRY_KINDS))
+        if any(
+            (application, field) in removed for application, fields in connection.execute(changes) for field in split_fields(fields)
+        ):
+            return True
     return bool(found and connection.scalar(select(or_(*found))))
 
 
-def _entry_writes(kind: EntryKind, rows: StoreRows, *, is_new: bool) -> list[EntryWrite]:
+def _entry_writes(kind: EntryKind, rows: StoreRows, context: WriteContext, *, is_new: bool) -> list[EntryWrite]:
     if kind == "config":
         entries = [(each.application, each.name, each.version, each.envelopes, dict[str, Any]()) for each in rows.configs]
     else:
@@ -231,6 +253,7 @@ def _entry_writes(kind: EntryKind, rows: StoreRows, *, is_new: bool) -> list[Ent
             name=name,
             envelopes=envelopes,
             options=WriteOptions(if_version=0 if is_new else version),
+            context=context,
             attributes=attributes,
         )
         for application, name, version, envelopes, attributes in entries

@@ -108,11 +108,11 @@ def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:
     disabled = {(each.application, each.principal) for each in store.disabled_by_user}
     configs = [
         r.ConfigRecord(
-            c.application,
-            c.name,
-            0,
-            _PLACEHOLDER_UPDATED_AT,
-            envelopes_from_texts(config_label(c.application, c.name), c.ciphertexts, conditions),
+            application=c.application,
+            name=c.name,
+            version=0,
+            updated_at=_PLACEHOLDER_UPDATED_AT,
+            envelopes=envelopes_from_texts(config_label(c.application, c.name), c.ciphertexts, conditions),
         )
         for c in store.configs
     ]

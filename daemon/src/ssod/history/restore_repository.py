@@ -180,7 +180,8 @@ class RestoreRepository(Repository):
         """
         name, steps = planned_for.name, [step for step in plan.steps if step.action in {"rollback", "undelete"}]
         deletions = {step.name: step.current for step in plan.steps if step.action == "delete"}
-        writes = [_entry_write(name, kind, step, keyring) for step in steps]
+        context = WriteContext(key_id=keyring.current.id, author=author, now=now)
+        writes = [_entry_write(name, kind, step, keyring, context) for step in steps]
         with self._database.write_transaction() as connection:
             application = read_live_application(connection, name)
             versions = delete_entries(connection, kind, application, deletions, author) if deletions else {}
@@ -190,9 +191,7 @@ class RestoreRepository(Repository):
                 raise VersionConflict(f"a version in application {name} was destroyed meanwhile", next_step="run it again")
             if kind == "mapping":
                 release_accounts(connection, [(name, each) for each in (*plan.released, *(step.name for step in steps))])
-            written = write_entries(
-                connection, kind, writes, WriteContext(key_id=keyring.current.id, author=author, now=now), ApplicationCache()
-            )
+            written = write_entries(connection, kind, writes, ApplicationCache())
         return versions | {step.name: each.version for step, each in zip(steps, written, strict=True)}
 
 
@@ -227,7 +226,7 @@ def _plan_steps(
     return [plan_step(each, candidate(each.name), destination) for each in targets[: len(names)]]
 
 
-def _entry_write(application: str, kind: EntryKind, step: Step, keyring: Keyring) -> EntryWrite:
+def _entry_write(application: str, kind: EntryKind, step: Step, keyring: Keyring, context: WriteContext) -> EntryWrite:
     assert step.content is not None  # noqa: S101  for the type checker
     values, place = step.content.values, config_place if kind == "config" else credential_place
     envelopes = encrypt_fields(keyring, partial(place, application, step.name), values, os.urandom)
@@ -236,6 +235,7 @@ def _entry_write(application: str, kind: EntryKind, step: Step, keyring: Keyring
         name=step.name,
         envelopes=envelopes,
         options=WriteOptions(if_version=step.current, restored=step.target, is_undelete=step.action == "undelete"),
+        context=context,
         attributes=step.content.attributes,
         plaintexts={each: values[each[0]].encode() for each in envelopes.items()},
     )

@@ -177,12 +177,14 @@ class MappingRepository(Repository):
 
         Raises ExternalIdTaken, and the errors of `write_entries`. Each of an error's `conditions` begins with a principal.
         """
+        context = WriteContext(key_id=key_id, author=author, now=now)
         writes = [
             EntryWrite(
                 application=application,
                 name=mapping.principal,
                 envelopes=envelopes or {},
                 options=WriteOptions(if_version=mapping.version, merge=envelopes is None and mapping.rejected is None),
+                context=context,
                 attributes=attributes_of(mapping),
             )
             for mapping, envelopes in changes
@@ -191,9 +193,7 @@ class MappingRepository(Repository):
             with self._database.write_transaction() as connection:
                 if len(writes) > 1:
                     release_accounts(connection, [(application, each.name) for each in writes if each.options.if_version])
-                written = write_entries(
-                    connection, "mapping", writes, WriteContext(key_id=key_id, author=author, now=now), self._applications
-                )
+                written = write_entries(connection, "mapping", writes, self._applications)
         except DuplicateRow:
             self.reject_taken_accounts(application, [each.mapping for each in changes])
             raise

@@ -5,6 +5,7 @@ a new one.
 from __future__ import annotations
 
 import hashlib
+import io
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
@@ -62,6 +63,13 @@ class MasterSecret:
 
     def __repr__(self) -> str:
         return f"MasterSecret({self.id.hex()})"
+
+
+def draw_nonces(random: RandomBytesSource, count: int) -> RandomBytesSource:
+    """A source for `count` encryptions, with one call of `random`. Each system call hands Python's global lock to another thread.
+    When it is used up, the cipher refuses its short nonce.
+    """
+    return io.BytesIO(random(NONCE_BYTES * count)).read
 
 
 def generate_master_secret(random: RandomBytesSource, created_at: str) -> MasterSecret:

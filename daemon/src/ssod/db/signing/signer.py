@@ -122,9 +122,9 @@ class RowSigner:
             raise self.state.missing_secret_error()
         return cause
 
-    def require(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES) -> None:
+    def require(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS) -> None:
         """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
-        cause, row_id = self.check(table, row, values).cause, table.row_id(row)
+        cause, row_id = self.check(table, row, values, known).cause, table.row_id(row)
         if cause is None:
             return
         if (keyring := self.keyring) is not None and table.values is not None:

@@ -2,7 +2,9 @@
 
 import hashlib
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
 from datetime import datetime
+from functools import cached_property
 from typing import Any, NamedTuple
 
 import msgspec
@@ -34,7 +36,8 @@ class ValueTable(NamedTuple):
     place: Callable[[str, str, str], CiphertextPlace]
 
 
-class SignedTable(NamedTuple):
+@dataclass(frozen=True, eq=False)
+class SignedTable:
     """A signature covers the primary key and `columns`. `rights` returns the rights of a row that a server can withdraw, and gets
     the row's own right. Configurations and mappings have `values`, and no rights, because there are too many for the ledger.
     """
@@ -46,15 +49,19 @@ class SignedTable(NamedTuple):
     # Columns that were added later. The signature covers them if one of them is set, so that earlier signatures stay valid.
     optional_columns: tuple[str, ...] = ()
 
-    @property
+    @cached_property
     def name(self) -> str:
         return str(self.table.name)  # SQLAlchemy's subclass of str cannot be written as JSON
 
-    @property
+    @cached_property
+    def column_names(self) -> list[str]:
+        return [str(each.name) for each in self.table.c]
+
+    @cached_property
     def key_columns(self) -> list[str]:
         return self.table.primary_key.columns.keys()
 
-    @property
+    @cached_property
     def signed_columns(self) -> tuple[str, ...]:
         return self.columns + self.optional_columns
 
@@ -64,7 +71,7 @@ class SignedTable(NamedTuple):
         return func.substr(self.table.c.signature, 2, KEY_ID_BYTES, type_=LargeBinary)
 
     def row_id(self, row: Columns) -> RowId:
-        return RowId(self.name, tuple(str(row[name]) for name in self.key_columns))
+        return RowId(self.name, tuple([str(row[name]) for name in self.key_columns]))
 
     def rights_of(self, row: Columns) -> frozenset[str]:
         return frozenset(self.rights(row_right(self.row_id(row)), row)) if self.rights is not None else frozenset()
