@@ -166,7 +166,7 @@ SPEC: dict[str, t.Any] = {
     "seconds": {"type": "int", "default": 30},
 }
 SECRET_DIFF_FIELDS = ("state", "current_key_id", "next_key_id")
-REENCRYPTION_BATCH_SIZE = 250
+REENCRYPTION_BATCH_SIZE = 1000
 
 
 def plan_secret_generation(before: t.Mapping[str, t.Any]) -> ChangePlan:

@@ -112,7 +112,7 @@ def test_versions_under_a_pruned_secret_block_nothing_and_are_never_re_encrypted
         retired = await fill_and_rotate(master, other)
         keyring, epoch = master.node.keyring_for_decryption(), master.node.state.epoch
         await re_encrypt_only_values(master)
-        BatchReEncryptor(master.database, counting_random())(keyring, Batch("m1", epoch, 100, signatures=True))
+        BatchReEncryptor(master.database, counting_random())(keyring, Batch("m1", epoch, 100, values=False, signatures=True))
         with master.database.transaction() as connection:
             put_ledger_records(connection, prune_records(master, retired))
         await master.ha.node_sync.sync_and_wait()

@@ -8,6 +8,7 @@ from functools import partial
 
 import pytest
 from concurrently import run_concurrently
+from config_rows import put_config
 from keys import counting_random, secret
 from sqlalchemy import text
 
@@ -15,12 +16,13 @@ from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord
 from ssod.db.database import Database
+from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, Mapping, MappingChange, MasterKeyRecord
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.mappings.repository import MappingRepository
-from ssod.rotation.repository import RotationRepository, StoredCiphertext, ValuePlace
+from ssod.rotation.repository import RotationRepository, StoredCiphertext, ValuePlace, is_full_batch
 from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -153,7 +155,7 @@ def filled(database: Database, environment: EnvironmentRepository) -> ConfigRepo
     for name, kind in (("store", ApplicationType.CONFIG_STORE), ("people", ApplicationType.INDIVIDUAL)):
         applications.put(Application(name, "", "", True, (), (), fields, 0, kind), None)
     for name in ("a", "b", "c"):
-        configs.put_config(ConfigRecord("store", name, 0, NOW, {"x": b"old", "y": b"old"}), OLD, WriteOptions(0))
+        put_config(configs, ConfigRecord("store", name, 0, NOW, {"x": b"old", "y": b"old"}), OLD, WriteOptions(0))
     changes = [
         MappingChange(Mapping(f"user:{name}", name, 0, False, False, 0, None, {"x": OLD}), {"x": b"old"}) for name in ("a", "b")
     ]
@@ -186,8 +188,17 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
         seen += [value.place for value in batch]
     assert seen == PLACES
     assert rotation.count_values_by_key_id() == {NEW: 8}
-    assert filled.get_config("store", "b").envelopes == {"x": b"new", "y": b"new"}
+    assert filled.get_config("store", "b").record.envelopes == {"x": b"new", "y": b"new"}
     assert rotation.read_values_to_re_encrypt(NEW, None, limit) == []
+
+
+def test_batch_of_large_values_ends_early(rotation: RotationRepository, filled: ConfigRepository) -> None:
+    large = bytes(MAX_BATCH_BYTES // 2)
+    put_config(filled, ConfigRecord("store", "b", 1, NOW, {"x": large, "y": large}), OLD, WriteOptions())
+    first = rotation.read_values_to_re_encrypt(NEW, None, 100)
+    second = rotation.read_values_to_re_encrypt(NEW, first[-1].place, 100)
+    assert [[each.place for each in batch] for batch in (first, second)] == [PLACES[:4], PLACES[4:]]
+    assert (is_full_batch(first, 100), is_full_batch(second, 100)) == (True, False)
 
 
 def test_re_encryption_keeps_values_that_were_changed_meanwhile(
@@ -196,9 +207,9 @@ def test_re_encryption_keeps_values_that_were_changed_meanwhile(
     """All other values are replaced."""
     rotate(environment, rotation)
     values = rotation.read_values_to_re_encrypt(NEW, None, 100)
-    filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, WriteOptions(1))
+    put_config(filled, ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, WriteOptions(1))
     assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == 6
-    assert filled.get_config("store", "b").envelopes == {"x": b"newer"}
+    assert filled.get_config("store", "b").record.envelopes == {"x": b"newer"}
     assert rotation.count_values_by_key_id() == {NEW: 7}
 
 

@@ -122,7 +122,7 @@ def _read_environment_and_clock(connection: Connection, *, lock: bool = False, s
 
 @cache
 def _lock_statement(dialect: str, *, share: bool) -> Select[Any]:
-    locked = select(t.environment.c.current_key_id).with_for_update(read=share).subquery()
+    locked = select(*t.environment.c["current_key_id", "master", "epoch"]).with_for_update(read=share).subquery()
     return select(locked, SQL_NOW_SECONDS[dialect].label("clock"), *([_SHORT_LOCK_TIMEOUT] if dialect == "postgresql" else []))
 
 
@@ -173,11 +173,14 @@ def master_transaction(database: Database, server: str, epoch: int) -> Iterator[
         announce_changes(connection, ENVIRONMENT_CHANGE)
 
 
-def require_master_with_secret(connection: SigningConnection, server: str, epoch: int, key_id: bytes) -> None:
-    """Neither the master nor the current secret changes until the transaction ends. Raises StaleEpoch, VersionConflict."""
-    environment = lock_and_read_environment(connection, share=True)
-    require_master_of_epoch(environment, server, epoch)
-    if environment.current_key_id != key_id:
+def require_master_with_secret(connection: SigningConnection, server: str, epoch: int, key_id: bytes | None) -> None:
+    """Neither the master nor the current secret changes until the transaction ends. None means any secret. Raises StaleEpoch,
+    VersionConflict.
+    """
+    row = connection.execute(_lock_statement(connection.dialect.name, share=True)).one()
+    if (row.master, row.epoch) != (server, epoch):
+        raise StaleEpoch(epoch, row.epoch, row.master)
+    if key_id not in (None, row.current_key_id):
         raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
 
 

@@ -13,6 +13,7 @@ from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
+from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.environment import master_transaction, require_master_with_secret, save_backup_record
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import MasterKeyRecord
@@ -46,6 +47,11 @@ class StoredCiphertext(NamedTuple):
 
 
 ReEncryptedValue = tuple[StoredCiphertext, bytes]
+
+
+def is_full_batch(values: Sequence[StoredCiphertext], limit: int) -> bool:
+    """A batch of large values ends early, so that its transaction is short too."""
+    return len(values) == limit or sum(len(each.envelope) for each in values) > MAX_BATCH_BYTES
 
 
 class RotationRepository(Repository):
@@ -97,14 +103,14 @@ class RotationRepository(Repository):
             return count_old_versions(connection, key_ids)
 
     def read_values_to_re_encrypt(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredCiphertext]:
-        """Up to `limit` values after the place `after` that are not encrypted with the secret `key_id`."""
+        """Up to `limit` values after the place `after` that are not encrypted with the secret `key_id`. See `is_full_batch`."""
         values: list[StoredCiphertext] = []
         with self._database.read_only_connection() as connection:
             for kind in ENCRYPTED_VALUE_TABLES:
                 if after is None or kind >= after.kind:
                     condition = after if after is not None and after.kind == kind else None
                     values += _read_values_to_re_encrypt(connection, kind, key_id, condition, limit - len(values))
-                if len(values) == limit:
+                if is_full_batch(values, limit):
                     break
         return values
 
@@ -154,7 +160,11 @@ def _read_values_to_re_encrypt(
     statement = select(*place, table.c.envelope).where(table.c.key_id != key_id).order_by(*place).limit(limit)
     if after is not None:
         statement = statement.where(tuple_(*place) > tuple_(after.application, after.owner, after.field))
-    return [StoredCiphertext(ValuePlace(kind, row[0], row[1], row[2]), row[3]) for row in connection.execute(statement)]
+    rows = statement.subquery()
+    size, order = func.length(rows.c.envelope), list(rows.c)[:3]
+    sized = select(rows, (func.sum(size).over(order_by=order, rows=(None, 0)) - size).label("bytes_before")).subquery()
+    batch = connection.execute(select(sized).where(sized.c.bytes_before <= MAX_BATCH_BYTES).order_by(*list(sized.c)[:3]))
+    return [StoredCiphertext(ValuePlace(kind, *row[:3]), row[3]) for row in batch.all()]
 
 
 def _store_re_encrypted_values(

@@ -16,6 +16,8 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
+import msgspec
+
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
@@ -267,29 +269,32 @@ class RotationService(ServiceBase):
         permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await audit_barrier.wait_for_audit_lines()
         value, old_version = (None, after) if isinstance(after, OldVersionKey) else (after, None)
-        state, pruned = self._node.state, self._node.pruned_key_ids
-        batch = await self._re_encryption(keyring, Batch(state.server, state.epoch, limit, value, old_version, pruned))
+        if after is None:
+            self._last_signature, self._has_signatures_left = None, True
+        wanted = msgspec.structs.replace(
+            self._signature_batch(self._last_signature, limit),
+            values=True,
+            after=value,
+            after_old_version=old_version,
+            signatures=self._has_signatures_left,
+        )
+        batch = await self._re_encryption(keyring, wanted)
+        self._last_signature, self._has_signatures_left = batch.last_signature, batch.last_signature is not None
         for place in batch.damaged:
             permit.audit("re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
         for key in batch.unreadable:
             permit.audit("re-encrypt values", f"{key.application}/{key.name} version {key.version}", outcome="ciphertext-rejected")
         self._counter.add_batch(batch, first=after is None)
-        if after is None:
-            self._last_signature, self._has_signatures_left = None, True
         if batch.last is None:
             await self._re_encrypt_signatures(keyring, self._last_signature)
-        elif self._has_signatures_left:
-            self._last_signature = await self._re_encrypt_signature_batch(keyring, self._last_signature, limit)
-            self._has_signatures_left = self._last_signature is not None
         return batch
 
-    async def _re_encrypt_signature_batch(self, keyring: Keyring, after: ValuePlace | None, limit: int) -> ValuePlace | None:
-        # A signature under a pruned secret does not count, and must not become valid.
-        state, keyring = self._node.state, keyring.without_secrets(self._node.ledger.pruned_key_ids)
-        return (await self._re_encryption(keyring, Batch(state.server, state.epoch, limit, after, signatures=True))).last_value
+    def _signature_batch(self, after: ValuePlace | None, limit: int) -> Batch:
+        state, pruned = self._node.state, self._node.pruned_key_ids
+        return Batch(state.server, state.epoch, limit, pruned=pruned, values=False, signatures=True, after_signature=after)
 
     async def _re_encrypt_signatures(self, keyring: Keyring, after: ValuePlace | None) -> None:
-        while (after := await self._re_encrypt_signature_batch(keyring, after, SIGNATURE_BATCH_ROWS)) is not None:
+        while after := (await self._re_encryption(keyring, self._signature_batch(after, SIGNATURE_BATCH_ROWS))).last_signature:
             pass
 
     async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> SecretPruneResult:

@@ -5,10 +5,10 @@ from typing import Any
 
 from sqlalchemy import Select, select, tuple_
 
-from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource, draw_nonces
 from ssod.core.crypto.signature import signature_place
 from ssod.db.database import Repository
-from ssod.db.environment import lock_and_read_environment, require_master_of_epoch
+from ssod.db.environment import lock_and_read_environment, require_master_of_epoch, require_master_with_secret
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import SIGNED_TABLES, SMALL_TABLES, Columns, SignedTable
@@ -45,7 +45,7 @@ class SignatureRepository(Repository):
             if rows:
                 signatures = _re_encrypted(table, rows, keyring, random)
                 with index_scan_transaction(self._database) as connection:
-                    require_master_of_epoch(lock_and_read_environment(connection, share=True), *master)
+                    require_master_with_secret(connection, *master, None)
                     store_signatures(connection, table, signatures)
             if len(rows) == limit:
                 application, owner = table.row_id(rows[-1]).key
@@ -66,11 +66,11 @@ class SignatureRepository(Repository):
 
 
 def _re_encrypted(table: SignedTable, rows: Sequence[Columns], keyring: Keyring, random: RandomBytesSource) -> list[NewSignature]:
-    signatures = []
+    signatures, nonces = [], draw_nonces(random, len(rows))
     for row in rows:
         place = signature_place(table.row_id(row))
         try:
-            signatures.append(NewSignature(row, keyring.encrypt(place, keyring.decrypt(place, row["signature"]), random)))
+            signatures.append(NewSignature(row, keyring.encrypt(place, keyring.decrypt(place, row["signature"]), nonces)))
         except Rejected:
             continue  # the row stays rejected
     return signatures

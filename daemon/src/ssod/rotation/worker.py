@@ -20,6 +20,8 @@ from ssod.system.memory import protect_memory
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
 RE_ENCRYPTION_NICENESS = 10
+# One thread holds a lock in the database while the other one encrypts, so it must not wait long for its turn.
+THREAD_SWITCH_SECONDS = 0.0002
 
 
 class DatabaseAddress(msgspec.Struct, frozen=True):
@@ -71,6 +73,7 @@ def main() -> None:
     database = Database(create_database_engine(address.url, address.password_file))
     with suppress(OSError):  # if the priority cannot be changed, continue with the present one
         os.nice(RE_ENCRYPTION_NICENESS)
+    sys.setswitchinterval(THREAD_SWITCH_SECONDS)
     document, keyring = b"", None
     for line in lines:
         request = msgspec.json.decode(line, type=ReEncryptionRequest)

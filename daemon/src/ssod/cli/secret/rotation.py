@@ -23,7 +23,7 @@ from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, Passphrase
 from ssod.schemas.secret import Prepared, Pruned, RenewedValues, Rotation, Switched, ValuePlace
 
 SHOW_ROTATION_COMMAND = "ssoctl secret rotation"
-RE_ENCRYPT_BATCH_SIZE = 250
+RE_ENCRYPT_BATCH_SIZE = 1000
 # Re-encrypt all values in at most this many passes. A pass skips a value that somebody is writing at that moment. If this value is
 # still encrypted with an old secret afterwards, the next pass re-encrypts it.
 MAX_RE_ENCRYPT_PASSES = 10
