@@ -5,10 +5,11 @@ from datetime import datetime
 from typing import NamedTuple
 
 import msgspec
-from sqlalchemy import ColumnElement, Connection, delete, exists, insert, select, update
+from sqlalchemy import Connection, bindparam, delete, exists, insert, select, update
 
 from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancel_revocation_record, server_removal_record
 from ssod.db import schema as t
+from ssod.db.bulk import is_any_pair
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.environment import master_transaction, read_servers, save_backup_record
@@ -38,11 +39,13 @@ class RollbackRepairPlan(NamedTuple):
 class RollbackRepairRepository(Repository):
     def repair(self, server: str, epoch: int, plan: RollbackRepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
+        with self._database.read_only_connection() as connection:  # no index has these, so search before the lock
+            signing = {key for key in plan.pruned if connection.signer.is_checked and _has_signed(connection, key)}
         with master_transaction(self._database, server, epoch) as (connection, environment):
             _restore_master_key_rows(connection, environment, plan.keys, plan.current, now)
             if plan.backup is not None:
                 save_backup_record(connection, plan.backup)
-            unlisted = plan.pruned - {plan.current or environment.current_key_id}
+            unlisted = plan.pruned - signing - {plan.current or environment.current_key_id}
             delete_master_key_rows(connection, [key for key in unlisted if not _is_key_in_use(connection, key)])
             put_ledger_records(connection, plan.records)
             announce_changes(connection, Change("certificate"))
@@ -66,27 +69,31 @@ def _restore_master_key_rows(
         connection.execute(update(t.environment).values(current_key_id=current))
 
 
-def _is_key_in_use(connection: SigningConnection, key_id: bytes) -> bool:
-    columns: list[ColumnElement[bytes]] = [table.c.key_id for table, _ in ENCRYPTED_VALUE_TABLES.values()]
-    columns.append(t.old_version.c.key_id)
-    if connection.signer.is_checked:
-        columns += [table.signing_key_id for table in SIGNED_TABLES.values()]
-    return any(connection.scalar(select(exists().where(each == key_id))) for each in columns)
+def _has_signed(connection: Connection, key_id: bytes) -> bool:
+    return any(connection.scalar(select(exists().where(table.signing_key_id == key_id))) for table in SIGNED_TABLES.values())
+
+
+def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
+    tables = (*(table for table, _ in ENCRYPTED_VALUE_TABLES.values()), t.old_version)
+    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table in tables)
 
 
 def _replay_revocations(connection: SigningConnection, environment: Environment, plan: RollbackRepairPlan) -> None:
-    for each in read_ledger(connection, environment).ledger.revocations:
-        if cancel_revocation_record(each) in plan.records:
-            connection.execute(
-                update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None, signature=None)
-            )
-    for each in plan.revocations:
-        if not connection.scalar(
-            select(exists().where(_CERTIFICATE_COLUMNS.key == each.key, _CERTIFICATE_COLUMNS.serial == each.serial))
-        ):
-            connection.execute(insert(t.certificate).values(msgspec.structs.asdict(each)))
-        connection.execute(update(t.certificate).filter_by(key=each.key, revoked_at=None).values(revoked_at=each.revoked_at))
-        sign_revocations(connection, _CERTIFICATE_COLUMNS.key == each.key)
+    columns = _CERTIFICATE_COLUMNS
+    stored = read_ledger(connection, environment).ledger.revocations
+    if cancelled := [(each.key, each.serial) for each in stored if cancel_revocation_record(each) in plan.records]:
+        is_cancelled = is_any_pair(connection, columns.key, columns.serial, cancelled)
+        connection.execute(update(t.certificate).where(is_cancelled).values(revoked_at=None, signature=None))
+    if not plan.revocations:
+        return
+    is_revoked = columns.key.in_({each.key for each in plan.revocations})
+    known = {(row.key, row.serial) for row in connection.execute(select(columns.key, columns.serial).where(is_revoked))}
+    missing = {(each.key, each.serial): each for each in reversed(plan.revocations) if (each.key, each.serial) not in known}
+    if missing:
+        connection.execute(insert(t.certificate), list(map(msgspec.structs.asdict, missing.values())))
+    revoke = update(t.certificate).filter_by(key=bindparam("of_key"), revoked_at=None).values(revoked_at=bindparam("at"))
+    connection.execute(revoke, [{"of_key": each.key, "at": each.revoked_at} for each in plan.revocations])
+    sign_revocations(connection, is_revoked)
 
 
 def _replay_server_removals(

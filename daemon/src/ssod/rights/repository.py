@@ -4,14 +4,14 @@ from collections.abc import Collection, Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from sqlalchemy import delete, select, update
+from sqlalchemy import delete, select, tuple_, update
 
 from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.core.rights import RowId, Signature
 from ssod.db.applications import without_withdrawn_rights
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import lock_and_read_environment
+from ssod.db.environment import lock_and_read_environment, lock_environment
 from ssod.db.pagination import Key, KeyedRow, index_scan_transaction, read_rows_after_key, read_rows_by_keys
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
@@ -20,6 +20,9 @@ from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
 
 # A page ends when its encrypted values have more than this size (bytes).
 MAX_PAGE_BYTES = 2 << 20
+
+# A repair changes this many rows in one transaction, because the master cannot confirm its role meanwhile.
+ROWS_PER_REPAIR = 50
 
 
 class InspectedPage(NamedTuple):
@@ -123,36 +126,53 @@ class RightsRepository(Repository):
 
     def repair(self, now: datetime, *, dry_run: bool) -> list[str]:
         """Remove the withdrawn rights from the rows of a restored database. Returns these rights."""
-        repaired = {}
-        with self._database.transaction() as connection:
-            lock_and_read_environment(connection)
+        repaired: dict[RowId, frozenset[str]] = {}
+        for table in () if dry_run else tables.SMALL_TABLES:
+            self._renew_remembered_signatures(table)
+        for table in (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.UNIT_GRANTS):
+            with self._database.read_only_connection() as connection:
+                found = [each for each in _inspect_small_table(connection, table) if _needs_repair(table, each)]
             if not dry_run:
-                _renew_remembered_signatures(connection)
-            for table in (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.UNIT_GRANTS):
-                for row, _, verdict in list(_inspect_small_table(connection, table)):
-                    if not verdict.withdrawn:
-                        continue
-                    new = {**row, "disabled_at": now} if table is tables.SSO_SWITCH else None
-                    if table is tables.APPLICATIONS and (new := without_withdrawn_rights(row, verdict.withdrawn)) is None:
-                        continue  # getting a deleted application back may be the reason for the restore
-                    repaired[table.row_id(row)] = verdict.withdrawn
-                    if not dry_run:
-                        _replace_or_delete(connection, table, row, new)
-        if not dry_run:
-            self._database.rights.clear_rejections(repaired)
+                batches = [found[start : start + ROWS_PER_REPAIR] for start in range(0, len(found), ROWS_PER_REPAIR)]
+                found = [each for batch in batches for each in self._repair_rows(table, batch, now)]
+            repaired |= {table.row_id(each.row): each.verdict.withdrawn for each in found}
         return sorted(frozenset().union(*repaired.values()))
 
+    def _repair_rows(self, table: SignedTable, found: Sequence[InspectedRow], now: datetime) -> list[InspectedRow]:
+        """Reads the rows again under the lock, and returns those that it has repaired."""
+        keys = tuple_(*table.table.primary_key.columns).in_([tuple(key_of(table, each.row).values()) for each in found])
+        with self._database.transaction() as connection:
+            lock_environment(connection)
+            rows = [row._mapping for row in connection.execute(select(table.table).where(keys)).all()]
+            inspected = [InspectedRow(row, {}, connection.signer.inspect(table, row)) for row in rows]
+            repaired = [each for each in inspected if _needs_repair(table, each)]
+            for row, _, verdict in repaired:
+                new = {**row, "disabled_at": now} if table is tables.SSO_SWITCH else None
+                if table is tables.APPLICATIONS:
+                    new = without_withdrawn_rights(row, verdict.withdrawn)
+                _replace_or_delete(connection, table, row, new)
+        self._database.rights.clear_rejections(table.row_id(each.row) for each in repaired)
+        return repaired
 
-def _renew_remembered_signatures(connection: SigningConnection) -> None:
-    """If the database is from before a prune, this server knows some rows only from its memory. Sign them before it restarts."""
-    signer = connection.signer
-    key_ids = signer.state.signing_key_ids()
-    for table in tables.SMALL_TABLES:
-        known = [row for row, _, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
-        rows = [row for row in known if read_envelope_key_id(row["signature"]) not in key_ids]
-        store_signatures(connection, table, [NewSignature(row, signer.carry_over(table, row, row)["signature"]) for row in rows])
-        if rows:
-            announce_changes(connection, *(_change_of(table, row) for row in rows))
+    def _renew_remembered_signatures(self, table: SignedTable) -> None:
+        """If the database is from before a prune, this server knows some rows only from its memory. Sign them before a restart."""
+        with self._database.read_only_connection() as connection:
+            signer, key_ids = connection.signer, connection.signer.state.signing_key_ids()
+            known = [row for row, _, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
+            rows = [row for row in known if read_envelope_key_id(row["signature"]) not in key_ids]
+            signatures = [NewSignature(row, signer.carry_over(table, row, row)["signature"]) for row in rows]
+        for start in range(0, len(signatures), ROWS_PER_REPAIR):
+            batch = signatures[start : start + ROWS_PER_REPAIR]
+            with self._database.transaction() as connection:
+                lock_environment(connection)
+                store_signatures(connection, table, batch)
+                announce_changes(connection, *(_change_of(table, each.row) for each in batch))
+
+
+def _needs_repair(table: SignedTable, inspected: InspectedRow) -> bool:
+    """A deleted application stays as it is, because getting it back may be the reason for the restore."""
+    withdrawn = inspected.verdict.withdrawn
+    return bool(withdrawn) and (table is not tables.APPLICATIONS or without_withdrawn_rights(inspected.row, withdrawn) is not None)
 
 
 def _replace_or_delete(connection: SigningConnection, table: SignedTable, row: Columns, new: Columns | None) -> None:
