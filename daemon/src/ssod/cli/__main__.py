@@ -30,6 +30,7 @@ def main() -> NoReturn:
         print("  next: free some space; before you repeat a change, check whether it was made", file=sys.stderr)
         code = ExitCode.USAGE
     _flush_ignoring_broken_pipe(sys.__stderr__ or sys.stderr)
+    gc.freeze()  # otherwise, Python searches all modules for garbage before it ends
     sys.exit(code)
 
 
