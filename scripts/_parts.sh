@@ -162,4 +162,4 @@ _with_new_hosts() {
 }
 
 # Exit code 1 means that a figure missed its target, which is only reported. Other codes mean that the measurement failed.
-_benchmark() { python daemon/benchmarks/run.py --quick || [ $? = 1 ]; }
+_benchmark() { for name in run writes; do python "daemon/benchmarks/$name.py" --quick || [ $? = 1 ] || return; done; }

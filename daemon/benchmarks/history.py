@@ -1,4 +1,4 @@
-"""Measures what the history costs on PostgreSQL: reads and writes beside the last ssod without it, and its lists at two sizes.
+"""Measures what the history costs on PostgreSQL: reads and writes beside release 0.2.0, and its lists at two sizes.
 
 docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-history.json. Exit code 1: a
 target was missed. 2: the measurement failed.
@@ -29,6 +29,7 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
 
+RELEASE = "9a3ff198"  # 0.2.0
 BLOCK = 20  # how many requests one server gets before the other has its turn
 CONFIG, MAPPING = "/v1/applications/store/config", "/v1/applications/people/mappings"
 
@@ -38,15 +39,15 @@ REQUESTS: dict[str, tuple[Request, Limit]] = {
     "read a configuration": (lambda _: ("GET", f"{CONFIG}/read?reveal=true", None), Limit(below=1.1)),
     "create a configuration": (
         lambda n: ("PUT", f"{CONFIG}/c{n}", {"properties": {"host": "h", "password": "p"}}),
-        Limit(below=1.3),
+        Limit(below=1),
     ),
     "replace a configuration": (
         lambda n: ("PUT", f"{CONFIG}/in", {"properties": {"host": "h", "password": str(n)}}),
-        Limit(below=1.3),
+        Limit(below=1),
     ),
     "replace a mapping": (
         lambda n: ("PUT", f"{MAPPING}/user:a", {"external_id": "a", "credentials": {"password": str(n)}}),
-        Limit(below=1.3),
+        Limit(below=1),
     ),
 }
 LISTS = {
@@ -75,14 +76,9 @@ class AnyVersionServer(Server):
         return response.status, json.loads(answer)
 
 
-def source_without_history(directory: Path) -> Path:
-    """Unpack the last commit before the history's migration."""
-    git = ["git", "-C", str(REPOSITORY)]
-    migration = "daemon/src/ssod/db/migrations/versions/0013_history.py"
-    first = subprocess.check_output([*git, "log", "--diff-filter=A", "--format=%H", "--", migration], text=True).split()[-1]
-    subprocess.run(
-        ["tar", "-xC", str(directory)], input=subprocess.check_output([*git, "archive", f"{first}^", "daemon/src"]), check=True
-    )
+def unpack_release(directory: Path) -> Path:
+    archive = subprocess.check_output(["git", "-C", str(REPOSITORY), "archive", RELEASE, "daemon/src"])
+    subprocess.run(["tar", "-xC", str(directory)], input=archive, check=True)
     return directory / "daemon" / "src"
 
 
@@ -129,14 +125,14 @@ def medians(servers: Sequence[Server], request: Request, rounds: int, blocks: in
 
 def requests(root: Path, postgres: Postgres, rounds: int, blocks: int) -> Iterator[Figure]:
     with (
-        server_on(root, postgres.url(), "with", HERE.parent / "src") as ours,
-        server_on(root, postgres.url(), "without", source_without_history(root)) as earlier,
+        server_on(root, postgres.url(), "present", HERE.parent / "src") as ours,
+        server_on(root, postgres.url(), "released", unpack_release(root)) as earlier,
     ):
-        assert earlier.exchange("GET", "/v1/changes")[0].status == 404, "the earlier ssod runs the present code"
+        assert "removed" not in earlier.ok("GET", "/v1/changes")["changes"][0], "the earlier ssod runs the present code"
         for name, (request, limit) in REQUESTS.items():
             log(name)
             new, old = medians([ours, earlier], request, rounds, blocks)
-            yield compared_figure(name, "p50 µs", new, "without history", old, limit)
+            yield compared_figure(name, "p50 µs", new, "0.2.0", old, limit)
 
 
 def lists(root: Path, postgres: Postgres, usual: int, rounds: int, blocks: int) -> Iterator[Figure]:
