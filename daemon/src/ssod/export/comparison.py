@@ -12,12 +12,11 @@ from ssod.common.pacing import yield_periodically
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.history import diff_fields
+from ssod.db.signing.tables import MAPPINGS
 from ssod.errors import Rejected
 from ssod.export.import_repository import ReplacedRows, StoreRows
 from ssod.export.rows import config_label, mapping_label, unit_credential_label
 from ssod.schemas.export import Replacement
-
-_MAPPING_ATTRIBUTES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
 
 
 class ImportComparison:
@@ -91,7 +90,7 @@ class ImportComparison:
             if stored is None:
                 new.mappings.append(owned)
                 continue
-            changes += _compare_attributes(stored.mapping, mapping, _MAPPING_ATTRIBUTES)
+            changes += _compare_attributes(stored.mapping, mapping, MAPPINGS.signed_columns)
             if self._differs("mappings", label, [sentence for _, sentence in changes]):
                 sealed = owned.sealed._replace(mapping=mapping._replace(version=stored.mapping.version))
                 different.rows.mappings.append(owned._replace(sealed=sealed))

@@ -289,7 +289,7 @@ class MappingService(ServiceBase):
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
         old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
         new = old._replace(**{name: value for name in MAPPINGS.signed_columns if (value := getattr(desired, name)) is not None})
-        attributes = [name for name in MAPPINGS.signed_columns if before is None or getattr(old, name) != getattr(new, name)]
+        attributes = [name for name in MAPPINGS.signed_columns if (getattr(old, name) if before else None) != getattr(new, name)]
         return MappingWriteResult(new, self._diff_credentials(permit, application, before, desired), attributes)
 
     def _diff_credentials(

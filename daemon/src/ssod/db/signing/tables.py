@@ -46,8 +46,9 @@ class SignedTable:
     columns: tuple[str, ...]
     rights: Callable[[str, Columns], Iterator[str]] | None = None
     values: ValueTable | None = None
-    # Columns that were added later. The signature covers them if one of them is set, so that earlier signatures stay valid.
-    optional_columns: tuple[str, ...] = ()
+    # The columns that were added later, in one group for each migration. The signature covers the groups up to the last one that
+    # has a value, so that earlier signatures stay valid.
+    optional_columns: tuple[tuple[str, ...], ...] = ()
 
     @cached_property
     def name(self) -> str:
@@ -63,7 +64,7 @@ class SignedTable:
 
     @cached_property
     def signed_columns(self) -> tuple[str, ...]:
-        return self.columns + self.optional_columns
+        return sum(self.optional_columns, self.columns)
 
     @property
     def signing_key_id(self) -> ColumnElement[bytes]:
@@ -85,9 +86,10 @@ class SignedTable:
 
     def hash_content(self, row: Columns) -> bytes:
         content = [format_ledger_time(as_utc(row[name])) if isinstance(row[name], datetime) else row[name] for name in self.columns]
-        optional = [row.get(name) for name in self.optional_columns]
-        if any(each is not None for each in optional):
-            content += optional
+        groups = [[row.get(name) for name in group] for group in self.optional_columns]
+        while groups and all(each is None for each in groups[-1]):
+            groups.pop()
+        content += [each for group in groups for each in group]
         try:
             return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
         except UnicodeEncodeError:  # JSON can have half a character, and no server writes that
@@ -130,7 +132,7 @@ APPLICATIONS = SignedTable(
     t.application,
     ("description", "contact", "enabled", *PRINCIPAL_COLUMNS, "fields", "type", "flags"),
     _application_rights,
-    optional_columns=HISTORY_COLUMNS,
+    optional_columns=(HISTORY_COLUMNS,),
 )
 UNIT_GRANTS = SignedTable(t.unit_credential, ("application", "config", "field"), _unit_grant_rights)
 CONFIGS = SignedTable(t.config, (), values=ValueTable(t.config_value, config_place))
