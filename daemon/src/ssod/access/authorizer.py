@@ -169,6 +169,11 @@ class Authorizer:
         self._stored_revocations = policy.revoked
         self._merge_revocations()
 
+    async def reload_after_change(self, names: Collection[str]) -> None:
+        """The change is stored, so its request must not fail if the database is lost now. The change feed repeats the read."""
+        with suppress(DatabaseUnavailable):
+            await self.reload(names)
+
     def drop_withdrawn(self, rights: Iterable[str]) -> None:
         """Stop granting these rights (core/rights.py), although the database cannot be read. The next reload replaces this."""
         members = self.stored_grants.members_by_role()

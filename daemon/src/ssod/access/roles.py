@@ -52,7 +52,7 @@ class RoleService:
         if (desired != before or has_rejected_rows) and not dry_run:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.replace_role_members, role, desired)
-            await self._authorizer.reload([])
+            await self._authorizer.reload_after_change([])
         changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
         return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
 

@@ -143,7 +143,7 @@ class ApplicationService(ServiceBase):
             await self._delete_marked_data(permit, after.name)
             application = await self._executor(put, application.version, cleared=application.deleting)
         permit.audit_new_version(after.name, application.version, changed_properties(before, after))
-        await self._authorizer.reload([after.name])
+        await self._authorizer.reload_after_change([after.name])
         return application
 
     async def _delete_marked_data(self, permit: Permit, name: str) -> None:
@@ -203,5 +203,5 @@ class ApplicationService(ServiceBase):
             while not gone:
                 await self._delete_marked_data(permit, name)
                 gone = await self._executor(self._repository.delete, name, with_data=True, resume=True, author=author)
-            await self._authorizer.reload([name])
+            await self._authorizer.reload_after_change([name])
         return describe_data_deletions(counts)
