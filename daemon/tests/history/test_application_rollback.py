@@ -13,10 +13,11 @@ from sqlalchemy import delete, update
 from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DELETION_START_CURSOR
 from ssod.db import schema as t
 from ssod.db.records import Mapping, MappingChange, UnitCredential
-from ssod.errors import Forbidden, RollbackRefused, WouldLoseData
+from ssod.errors import Forbidden, RollbackRefused, VersionNotFound, WouldLoseData
 from ssod.history.application_rollback import PAGE_ENTRIES, RollbackPage
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingSpec
+from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 OnServers = Callable[[Scenario], None]
@@ -332,5 +333,37 @@ def test_user_is_one_person_in_every_spelling(on_servers: OnServers, is_new_mapp
             await m1.mappings.put_own(caller("certificate:APP"), "people", MappingSpec(stored, "own"), dry_run=False)
         assert set(actions(await roll_back(m1, "people", time)).values()) == {"skip"}
         assert list((await accounts(m1)).values()) == ["own"]
+
+    on_servers(scenario)
+
+
+def test_dry_run_and_default_rollback_ignore_the_other_application_with_this_name(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        for password in ("first", "second"):
+            await write(m1, "in", {"password": password})
+        await load(m1, {"user:ann": "account"}, "of ann")
+        time = now()
+        for name, kind in (("store", ApplicationType.CONFIG_STORE), ("people", ApplicationType.INDIVIDUAL)):
+            await m1.applications.delete(ADMIN, name, with_data=True, dry_run=False)
+            await define(m1, name, type=kind)
+        await write(m1, "in", {"host": "other", "password": "of the other team"})
+        await load(m1, {"user:bob": "account"}, "of bob")
+        UnitCredentialRepository(m1.database).put(GRANT, dry_run=False)
+        for name in ("people", "store"):
+            plan, done = await roll_back(m1, name, time, dry_run=True), await roll_back(m1, name, time)
+            assert (plan.changes, [each.step for each in plan.entries]) == (done.changes, [each.step for each in done.entries])
+        assert f"unit {GRANT.unit} no longer gets {GRANT.source} as {GRANT.credential}" in done.changes
+        assert (await m1.history.rollback(ADMIN, config("in"), None, None, dry_run=True)).step.target == 2
+        with pytest.raises(VersionNotFound, match="belongs to another application"):
+            await m1.history.rollback(OWNER, config("in"), 3, None, dry_run=True)
+
+    on_servers(scenario)
+
+
+def test_change_that_is_stored_succeeds_although_the_database_is_lost_right_after_it(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        m1.database.subscribe_to_commits(lambda _: setattr(m1.database, "lost", True))
+        await define(m1, "store", description="stored")
+        assert m1.database.lost
 
     on_servers(scenario)

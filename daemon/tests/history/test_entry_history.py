@@ -385,6 +385,10 @@ def test_old_password_stays_masked_after_its_field_has_come_back_unmasked(on_ser
                 connection.execute(update(t.old_version).filter_by(name="in").values(envelope=sealed))
         old = await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=False)
         assert (old.properties, old.masked) == ({"host": "h"}, ["password"])
+        with pytest.raises(RollbackRefused, match="masked value for password"):
+            await m1.history.rollback(OWNER, config("in"), 1, None, dry_run=True)
+        await define(m1, "store")
+        assert (await m1.history.rollback(OWNER, config("in"), 1, None, dry_run=False)).version == 3
 
     on_servers(scenario)
 

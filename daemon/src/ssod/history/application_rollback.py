@@ -135,7 +135,8 @@ class ApplicationRollback(ServiceBase):
             moment = format_precise_timestamp(from_microseconds(deletion.at - 1))
             raise RollbackRefused(
                 f"application {name} was created again after its deletion",
-                next_step=f"to replace it with the deleted one, run `ssoctl application rollback {name} --to {moment}`",
+                next_step=f"to replace it with the deleted one, run `ssoctl application rollback {name} --to {moment}`;"
+                " that deletes the present one with its data, so try it with --dry-run first",
             )
         # An earlier undelete may have been interrupted. Its entries come after its grants.
         if await self._executor(self._repository.has_changes_after, name, following.at):
@@ -148,8 +149,10 @@ class ApplicationRollback(ServiceBase):
         changes, application = [], goal.definition or stored
         assert application is not None  # noqa: S101  for the type checker: a deleted application has a definition
         if goal.definition is not None:
+            is_foreign = stored is not None and stored.created_at != application.created_at
+            lost = await self._executor(self._grants.list_grants, name) if is_foreign else []
             plan = await self._applications.restore(call, stored, goal.definition, dry_run=dry_run)
-            changes = [*plan.changes, *plan.destroys]
+            changes = [*plan.changes, *plan.destroys, *map(_describe_lost_grant, lost)]
         # In a dry run, the grants that the new definition deletes are still there.
         is_replaced = stored is not None and (stored.created_at, stored.type) != (application.created_at, application.type)
         grants = await self._plan_grants(application, goal, is_replaced=dry_run and is_replaced)
@@ -186,7 +189,7 @@ class ApplicationRollback(ServiceBase):
                     await self._executor(
                         self._grants.delete, grant.application, grant.unit, grant.credential, author, dry_run=False
                     )
-            changes.append(f"unit {grant.unit} no longer gets {grant.source} as {grant.credential}")
+            changes.append(_describe_lost_grant(grant))
         for grant in plan.restore:
             if not dry_run:
                 permit.audit("change unit credential", f"{grant.application}/{grant.source}: {grant.credential} of {grant.unit}")
@@ -213,6 +216,10 @@ class ApplicationRollback(ServiceBase):
         return RollbackPage(
             [], [], [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
         )
+
+
+def _describe_lost_grant(grant: UnitCredential) -> str:
+    return f"unit {grant.unit} no longer gets {grant.source} as {grant.credential}"
 
 
 def _kind_of_entries(application: Application) -> EntryKind:

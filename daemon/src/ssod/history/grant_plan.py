@@ -42,7 +42,10 @@ def plan_grants(facts: GrantFacts) -> GrantPlan:
                 plan.restore.append(old)
             else:
                 command = f"ssoctl unit-credential set {first.application} {unit} {credential} {source.replace('/', ' ')}"
-                plan.problems.append(f"unit {unit} got {source} as {credential} at that time; if it still should, run `{command}`")
+                plan.problems.append(
+                    f"unit {unit} got {source} as {credential} at that time, and gets {now.source if now else 'nothing'} now;"
+                    f" to undo that, run `{command}`"
+                )
         elif name in saved:
             plan.restore.extend([] if now else saved[name][:1])
         elif now is not None and name in facts.signed_later:

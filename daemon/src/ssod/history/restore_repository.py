@@ -151,8 +151,11 @@ class RestoreRepository(Repository):
         )
         destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted)
         with index_scan_transaction(self._database) as connection:
-            steps = _plan_steps(connection, application, kind, targets, destination)
-            if kind != "mapping":
+            # A dry run has not deleted the other application that has the name now.
+            stored = connection.execute(select(t.application.c.created_at).filter_by(name=application.name)).one_or_none()
+            is_foreign = dry_run and stored is not None and (stored.created_at or 0) != application.created_at
+            steps = _plan_steps(connection, application, kind, targets, destination, is_empty=is_foreign)
+            if kind != "mapping" or is_foreign:
                 return RestorePlan(steps, [])
             accounts = {
                 account for step in steps if (account := account_of(step)) and requires_unique_external_ids(application.type)
@@ -203,7 +206,13 @@ def _read_sizes(connection: Connection, application: str, kind: EntryKind, versi
 
 
 def _plan_steps(
-    connection: SigningConnection, application: Application, kind: EntryKind, targets: Sequence[Target], destination: Destination
+    connection: SigningConnection,
+    application: Application,
+    kind: EntryKind,
+    targets: Sequence[Target],
+    destination: Destination,
+    *,
+    is_empty: bool = False,
 ) -> list[Step]:
     wanted = {each.name: each.version for each in targets}
     sizes = _read_sizes(connection, application.name, kind, wanted)
@@ -213,7 +222,7 @@ def _plan_steps(
         query = select(_OLD.name, _OLD.envelope).filter_by(application=application.name, kind=kind, version=version)
         same_version = [name for name in names if wanted[name] == version]
         envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
-    live = read_entries(connection, kind, application.name, names)
+    live = {} if is_empty else read_entries(connection, kind, application.name, names)
     newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
 
     def candidate(name: str) -> Candidate:

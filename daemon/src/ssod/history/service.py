@@ -48,10 +48,11 @@ class EntryHistory(NamedTuple):
         version = self.find(number)
         if version is not None and version.state not in WHY_VERSION_IS_GONE:
             return version
-        is_future = number > max(each.number for each in self.versions)
-        raise self.gone_error(
-            number, "does not exist" if is_future else WHY_VERSION_IS_GONE[version.state if version else "expired"]
-        )
+        if number > max(each.number for each in self.versions):
+            raise self.gone_error(number, "does not exist")
+        if version is None and number > min(each.number for each in self.versions):
+            raise self.gone_error(number, "belongs to another application with this name")
+        raise self.gone_error(number, WHY_VERSION_IS_GONE[version.state if version else "expired"])
 
     def gone_error(self, number: int, why: str) -> VersionNotFound:
         return VersionNotFound(
@@ -166,7 +167,7 @@ class HistoryService(ServiceBase):
             require_expected_version(f"{ENTRY_NOUNS[entry.kind]} {entry}", history.current, if_version)
             if to is None and not history.current:
                 raise RollbackRefused(f"{entry} is deleted", next_step=f"bring it back with {history.command('undelete')}")
-            number = to or max(history.current, *(each.number + 1 for each in history.versions[1:]), 0) - 1
+            number = to or await self._find_previous_version(history)
             if not number:
                 raise RollbackRefused(f"{entry} has no earlier version", next_step="write the right values, or delete it")
             written = history.versions[0].written
@@ -177,6 +178,14 @@ class HistoryService(ServiceBase):
 
         # The version before depends on the current one, so the caller must decide again if that changes.
         return await (self._replanner.run(attempt) if to is not None and if_version is None else attempt())
+
+    async def _find_previous_version(self, history: EntryHistory) -> int:
+        """It is never one of another application with this name, even for a caller who may use those. 0 if there is none."""
+        periods = await self._executor(self._repository.read_own_periods, history.application)
+        versions = await self._executor(self._repository.list_versions, history.application, history.entry, periods)
+        earlier = [each.number for each in versions if each.number != history.current]
+        written = history.versions[0].written
+        return max(earlier, default=0 if written is not None and written.action == "create" else history.current - 1)
 
     async def undelete(self, call: Call, entry: Entry, *, dry_run: bool) -> RestoredEntry:
         """Bring back the deleted version. If the entry is not deleted, do nothing."""
@@ -191,8 +200,8 @@ class HistoryService(ServiceBase):
 
     async def _restore(self, permit: Permit, history: EntryHistory, number: int, *, dry_run: bool) -> RestoredEntry:
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
-        history.require_kept(number)
         entry = history.entry
+        await self._require_masked_to_stay_masked(history, history.require_kept(number))
         is_disabled = entry.kind == "mapping" and was_disabled_by_user_since(history.versions, number, entry.name)
         target = Target(entry.name, number, is_disabled_by_user=is_disabled, expected=history.current)
         (restored,) = await self._restorer.restore(permit, history.application, entry.kind, [target], None, dry_run=dry_run)
@@ -201,6 +210,18 @@ class HistoryService(ServiceBase):
                 f"{entry} cannot be brought back: {restored.step.problem}", next_step=f"see {history.command('history')}"
             )
         return restored
+
+    async def _require_masked_to_stay_masked(self, history: EntryHistory, version: Version) -> None:
+        application, entry = history.application, history.entry
+        unmasked = {field.name for field in application.fields if not field.masked}
+        if entry.kind != "config" or not unmasked or version.number == history.current:
+            return
+        content = await self._executor(self._repository.read_version, application, entry, version)
+        if content and (shown := (unmasked & content.values.keys()) - await self._find_unmasked_fields(application, content)):
+            raise RollbackRefused(
+                f"version {version.number} of {entry} has a masked value for {', '.join(sorted(shown))}, which is not masked now",
+                next_step="mask the field first, or read the version with --version and --reveal, and write what you need",
+            )
 
     async def mark_old_config_versions(self, call: Call, entry: Entry, numbers: Collection[int], *, deleted: bool) -> None:
         """Delete or undelete versions that are not the newest, as OpenBao's clients do. They stay in the history."""
