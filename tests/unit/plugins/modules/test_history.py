@@ -30,7 +30,7 @@ def page(following: str | None = None, **fields: t.Any) -> dict[str, t.Any]:
 
 def change(number: int, **fields: t.Any) -> dict[str, t.Any]:
     where = {"time": TIME, "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
-    return {**where, "action": "change", "version": number, "restored": None, "fields": ["password"], **fields}
+    return {**where, "action": "change", "version": number, "restored": None, "fields": ["password"], "removed": [], **fields}
 
 
 def history(state: str, written: dict[str, t.Any] | None) -> dict[str, t.Any]:

@@ -91,7 +91,7 @@ def test_values_are_renewed_in_batches_until_none_is_left(rig: Rig, ssod: FakeSs
     predicted, result = rig.assert_idempotent("master_secret", state="renewed")
     assert predicted["rotation"]["left"] == result["rotation"]["left"] == 0
     assert result["rotation"]["renewed"] == 2500
-    assert ssod.write_requests() == ["POST /v1/secret/rotation/renew"] * 11
+    assert ssod.write_requests() == ["POST /v1/secret/rotation/renew"] * 3
 
 
 def test_renewal_stops_between_batches_at_its_time_limit(rig: Rig, ssod: FakeSsod) -> None:
@@ -99,7 +99,7 @@ def test_renewal_stops_between_batches_at_its_time_limit(rig: Rig, ssod: FakeSso
     ssod.generate()
     ssod.state["under_retired"] = 2500
     result = rig.run("master_secret", state="renewed", seconds=-1)
-    assert (result["rotation"]["renewed"], result["rotation"]["left"]) == (250, 2250)
+    assert (result["rotation"]["renewed"], result["rotation"]["left"]) == (1000, 1500)
 
 
 def test_rotation_without_a_secret_is_refused(rig: Rig) -> None:

@@ -5,7 +5,6 @@ a new one.
 from __future__ import annotations
 
 import hashlib
-import io
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
@@ -69,7 +68,14 @@ def draw_nonces(random: RandomBytesSource, count: int) -> RandomBytesSource:
     """A source for `count` encryptions, with one call of `random`. Each system call hands Python's global lock to another thread.
     When it is used up, the cipher refuses its short nonce.
     """
-    return io.BytesIO(random(NONCE_BYTES * count)).read
+    nonces, used = random(NONCE_BYTES * count), 0
+
+    def take(size: int) -> bytes:
+        nonlocal used
+        used += size
+        return nonces[used - size : used]
+
+    return take
 
 
 def generate_master_secret(random: RandomBytesSource, created_at: str) -> MasterSecret:
