@@ -11,9 +11,11 @@ from ssod.db import schema as t
 from ssod.db.applications import DELETING_FIELD_PREFIX
 
 _BATCH_ROWS = 5000
+# The records of grants do not count, because they expire (db/grant_writer.py).
 _FACTS_SQL = """
 SELECT * FROM (
     SELECT application, kind, name, action, version, 0 AS signature_bytes FROM history
+      WHERE kind != 'application' OR name = application
     UNION ALL SELECT name, 'application', name, 'entry', version, 0 FROM application
     UNION ALL SELECT application, 'config', name, 'entry', version, length(signature) FROM config
     UNION ALL SELECT application, 'config', name, 'value', 0, 0 FROM config_value
