@@ -14,6 +14,7 @@ import pytest
 from edited_database import PASSWORD, Scene, reported_rows, rotate, running_scene, sql
 from environment_edits import Revoked
 from pki import Authority
+from postgres import Postgres
 from row_edits import ANN, CASES, MALLORY, App, as_administrator, set_role
 from servers import IDENTITY, OWN_USER
 from waiting import NOTIFIED, wait_for
@@ -82,7 +83,16 @@ def test_single_use_ticket_works_again_if_its_row_is_deleted(scene: Scene) -> No
     assert scene.m1.ok("POST", f"{app.path}/tickets/redeem", body)["credentials"] == {"password": PASSWORD}
 
 
-def test_server_answers_from_its_cache_until_a_change_is_announced(scene: Scene) -> None:
+@pytest.fixture
+def notified_scene(request: pytest.FixtureRequest, tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[Scene]:
+    """With SQLite, a server drops its whole cache whenever it notices an earlier write, which can be after `settle`."""
+    with running_scene(request, tmp_path, authority, "postgresql") as scene:
+        scene.settle()
+        yield scene
+
+
+def test_server_answers_from_its_cache_until_a_change_is_announced(notified_scene: Scene) -> None:
+    scene = notified_scene
     app = App(scene, users=[MALLORY])
     scene.settle()
     scene.show_everywhere(app.reveals())
