@@ -102,10 +102,13 @@ def test_ssoctl_exits_with_code_3_if_the_user_may_not_open_the_socket(ssoctl: Ss
     ssoctl.socket.touch(mode=0)
     child = os.fork()
     if child == 0:
-        # root may open everything, so the child process changes to another user.
-        if os.geteuid() == 0:
-            os.setuid(65534)
-        os._exit(ssoctl("status").code)
+        try:
+            # root may open everything, so the child process changes to another user.
+            if os.geteuid() == 0:
+                os.setuid(65534)
+            os._exit(ssoctl("status").code)
+        finally:
+            os._exit(99)  # after an exception, the child must not go on with the other tests
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 3
 
 
