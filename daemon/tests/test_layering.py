@@ -33,6 +33,7 @@ PACKAGES = [
     "mappings",
     "unit_credentials",
     "history",
+    "local_copy",
     "export",
     "secret",
     "rotation",

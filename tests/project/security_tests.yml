@@ -80,6 +80,7 @@ a stolen disk of an SSO server:
   can:
     - security/test_stolen_files.py::test_disk_has_the_sealed_copy_and_the_key_that_opens_it
     - security/test_stolen_files.py::test_tls_key_on_the_disk_of_a_plain_server_gets_the_keyring
+    - local_copy/test_offline_start.py::test_disk_of_a_standby_gives_its_values
   cannot:
     - processes/test_sealing.py::test_sealed_copy_does_not_open_without_the_token
     - seal/test_sealed_file.py::test_key_of_another_host_does_not_open_the_copy
@@ -88,9 +89,17 @@ a stolen disk of an SSO server:
 a removed server:
   can:
     - core/crypto/test_keyring.py::test_retired_secrets_decrypt_and_only_the_current_one_encrypts
+    - local_copy/test_offline_start.py::test_standby_that_reaches_nobody_lends_a_removed_server_only_the_secrets_from_before
   cannot:
+    - local_copy/test_offline_start.py::test_standby_that_missed_a_removal_lends_nothing_if_another_server_knows_it
     - processes/test_removed_server.py::test_a_removed_server_is_refused_everywhere_within_a_second
     - processes/test_removed_server.py::test_server_that_was_removed_while_off_is_refused_when_it_starts
+write access to a server's local copy:
+  can:
+    - local_copy/test_offline_start.py::test_older_file_gives_older_values_until_it_ends_but_no_withdrawn_right
+  cannot:
+    - local_copy/test_offline_start.py::test_damaged_copy_grants_nothing_and_is_made_anew
+    - local_copy/test_offline_start.py::test_copy_ends_after_its_age_even_if_the_clock_is_set_back
 the backup of the master secret:
   can:
     - security/test_stolen_files.py::test_backup_shows_key_ids_and_the_reminder_and_opens_only_with_its_key

@@ -71,6 +71,14 @@ class SealingConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     cache_max_age: Annotated[float, msgspec.Meta(ge=0, le=90 * 86400)] = 0.0
 
 
+class OfflineConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """`max_age` is for how many seconds a server uses its local copy after its last contact with the database. With 0, it keeps no
+    copy, and neither borrows nor lends a keyring.
+    """
+
+    max_age: Annotated[float, msgspec.Meta(ge=0, le=3650 * 86400)] = 30 * 86400.0
+
+
 class AccessConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     sso_administrators: list[str]
     sso_affiliate_administrators: list[str] = []
@@ -154,6 +162,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     local_api: LocalApiConfig = LocalApiConfig()
     snapshots: SnapshotsConfig | None = None
     check_rights: bool = False
+    offline: OfflineConfig = OfflineConfig()
 
     @property
     def grants(self) -> RoleGrants:

@@ -180,6 +180,9 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/look", {"selftest": True}),
     ("POST", "/v1/peer/look", {"selftest": True}),
     ("POST", "/v1/peer/ledger", {"digest": "d", "held_key_ids": ["k"], "wants_secrets": False, "call_back": False}),
+    ("POST", "/v1/peer/keyring/borrow", {}),
+    ("POST", "/v1/peer/copy/keys", {"table": "config", "after": ["app", "a"]}),
+    ("POST", "/v1/peer/copy/rows", {"table": "config", "keys": [["app", "a"]]}),
 ]
 
 texts = st.text(max_size=10)

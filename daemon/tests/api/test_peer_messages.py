@@ -14,7 +14,8 @@ from ssod.core.crypto.keyring import KEYRING_DOCUMENT_FORMAT, _KeyringDocument
 
 # This file records the message formats that all releases have used. An older server refuses a keyring or a notification with an
 # additional field, and does not send fields that only newer servers have. So a new message needs its own URL path. Its sender must
-# still work if an older server does not know this path (CONTRIBUTING.md).
+# still work if an older server does not know this path (CONTRIBUTING.md). Only the ledger may gain a member, because every
+# release ignores those that it does not know.
 RECORDED_FORMATS = Path(__file__).parents[1] / "vectors" / "peer-messages.json"
 
 

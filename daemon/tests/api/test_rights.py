@@ -202,6 +202,9 @@ PATHS_WITHOUT_ROLE = {
     ("POST", "/v1/peer/notice"),
     ("POST", "/v1/peer/look"),
     ("POST", "/v1/peer/ledger"),
+    ("POST", "/v1/peer/keyring/borrow"),
+    ("POST", "/v1/peer/copy/keys"),
+    ("POST", "/v1/peer/copy/rows"),
 }
 
 

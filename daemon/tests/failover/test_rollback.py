@@ -19,6 +19,7 @@ from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import Certificate
 from ssod.errors import ActivationRefused, DatabaseRolledBack, DatabaseUnavailable, NoKeyring, NotMaster, RevocationNotFound
 from ssod.schemas.applications import Field
+from ssod.schemas.local_copy import NewerRows
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 JOB = Certificate("job", "c" * 64, "9", START_TIME + timedelta(days=99))
@@ -104,9 +105,9 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
                 await request
         with pytest.raises(NotMaster, match="that is m1"):
             await m2.repair.repair(ADMIN, dry_run=False)
-        assert await m1.repair.repair(ADMIN, dry_run=True) == (True, lost, [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=True) == (True, lost, [], [], NewerRows())
         assert m1.environment.read().current_key_id != new
-        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [], NewerRows())
         assert ("user:admin", "repair database", lost[0], "allowed") in m1.audit.lines
         assert [(host.node.health.can_encrypt, rollback_message(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
         environment = m1.environment.read()
@@ -410,8 +411,8 @@ def test_lost_revocation_of_an_expired_certificate_is_no_alarm_and_is_repaired(r
         timeline.sql("DELETE FROM certificate WHERE name = 'job'")
         await timeline.settle()
         assert [rollback_message(host) for host in (m1, s1)] == ["", ""]
-        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, ["the revocation of job"], [], [])
-        assert await m1.repair.repair(ADMIN, dry_run=False) == (False, [], [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, ["the revocation of job"], [], [], NewerRows())
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (False, [], [], [], NewerRows())
 
     run(scenario)
 

@@ -27,12 +27,14 @@ def database() -> Iterator[Postgres]:
 
 @pytest.fixture
 def powered_off(database: Postgres, fleet: Callable[..., Fleet]) -> Fleet:
-    """m1, m2 and s1 after a power cut. job.service may load a password."""
+    """m1, m2 and s1 after a power cut, without their local copies. job.service may load a password."""
     made = fleet("m1", "m2", "s1", url=database.url())
     made["m1"].ok("PUT", "/v1/applications/app/config/in", {"properties": {"password": "sesame"}})
     made["m1"].ok("PUT", "/v1/applications/app/unit-credentials/job.service/password", {"config": "in", "field": "password"})
     made.stop()
     database.stop()
+    for server in made.servers:
+        server.remove_local_copy()
     return made
 
 
@@ -49,16 +51,15 @@ def load() -> Iterator[Load]:
         yield begin
 
 
-def test_units_wait_for_the_database_and_on_a_plain_server_for_the_master(
+def test_units_wait_for_the_database_and_on_a_plain_server_for_a_standby(
     powered_off: Fleet, database: Postgres, load: Load
 ) -> None:
-    m1, m2, s1 = powered_off.servers
-    on_standby, on_plain = load(m2.start()), load(s1.start())
+    _, m2, s1 = powered_off.servers
+    on_plain = load(s1.start())
     database.start()
-    assert on_standby.result(LIMIT) == b"sesame"
     wait_for(lambda: s1.status()["master"] == "m1", "s1 has read the database")
     assert not on_plain.done()
-    m1.start()
+    m2.start()
     assert on_plain.result(LIMIT) == b"sesame"
 
 

@@ -20,8 +20,8 @@ NEED_DATABASE: list[tuple[str, str, Any]] = [
     ("GET", "/v1/applications/app", None),
     ("PUT", "/v1/applications/new", {}),
     ("GET", "/v1/applications/app/config", None),
-    ("GET", "/v1/applications/app/config/unread", None),
-    ("GET", "/v1/secret/data/app/unread", None),
+    ("GET", "/v1/applications/app/config/unknown", None),
+    ("GET", "/v1/secret/data/app/unknown", None),
     ("PUT", "/v1/applications/app/config/read", {"properties": {"host": "new"}}),
     ("DELETE", "/v1/applications/app/config/read", None),
     ("GET", "/v1/applications/app/mappings", None),
@@ -41,6 +41,7 @@ def ready(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
         made["m1"].ok("PUT", f"/v1/applications/app/config/{name}", {"properties": {"host": name, "password": "p"}})
     for server in made.servers:
         server.ok("GET", "/v1/applications/app/config/read")
+    wait_for(lambda: made["m1"].ok("GET", "/v1/status")["local_copy"]["configurations"] == 2, "m1 has both in its local copy")
     return made
 
 
@@ -67,7 +68,7 @@ def check_degraded_service(server: Server, ciphertext: str) -> None:
 
 
 def test_known_values_stay_available_without_the_database(ready: Fleet, postgres: Postgres) -> None:
-    """Decryption and values that were read before still work. New reads fail at once, and encryption fails when the master cannot
+    """Decryption and the values in the local copy still work. Other reads fail at once, and encryption fails when the master cannot
     be confirmed any more.
     """
     m1, s1 = ready.servers
@@ -79,6 +80,7 @@ def test_known_values_stay_available_without_the_database(ready: Fleet, postgres
             for method, path, body in NEED_DATABASE:
                 refusal = server.refused(method, path, body)
                 assert (refusal["type"], refusal["status"]) == ("database-unavailable", 503), path
+        assert [each.call("GET", "/v1/applications/app/config/unread")[0] for each in (m1, s1)] == [200, 503]
         refusal = m1.refused("POST", "/v1/master/activate", {})
         assert any("the SSO database cannot be reached" in each for each in refusal["conditions"])
         wait_for(lambda: m1.call("POST", "/v1/encrypt", EMPTY)[0] == 503, "m1 is in doubt")
@@ -110,11 +112,12 @@ def test_master_started_without_the_database_resumes_when_it_is_back(ready: Flee
     ciphertext = m1.encrypt(b"value")
     body = {"application": "app", "context": "context", "ciphertext": ciphertext}
     m1.stop()
+    m1.remove_local_copy()
     postgres.stop()
     try:
         m1.start()
         assert m1.status()["mastership"] == "passive" and m1.status()["key_id"] is not None
-        # The database says who may use the application. As long as the server has never read that, it gives nobody access.
+        # Without its local copy, the server does not know who may use the application, and gives nobody access.
         assert m1.refused("POST", "/v1/decrypt", body)["type"] == "database-unavailable"
         code, health = m1.call("GET", "/v1/health")
         assert (code, m1.status()["can_decrypt"]) == (503, False)

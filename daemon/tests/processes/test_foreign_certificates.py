@@ -139,8 +139,10 @@ def test_a_server_without_a_keyring_takes_none_from_a_foreign_certificate(env: E
 
 def test_the_answer_of_a_peer_with_a_foreign_certificate_is_discarded(env: Environment) -> None:
     own = env["s1"].files
+    env["s1"].stop()  # a connection that is open has the earlier certificate
     env.use(env["s1"], env.issue("s1"))
     try:
+        env["s1"].start()
         assert "the certificate of s1 is not that of ssod" in env["m1"].ok("POST", "/v1/look", {})["servers"][-1]["problem"]
     finally:
         env.use(env["s1"], own)

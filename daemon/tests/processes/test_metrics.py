@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from needs import require
+from postgres import Postgres
 from prometheus_client.openmetrics import parser as openmetrics
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
@@ -44,9 +45,9 @@ def documented() -> dict[str, set[str]]:
     return {name: {label for label in labels.split(",") if label} for name, labels in found}
 
 
-def test_server_provides_exactly_the_documented_metrics(fleet: Callable[..., Fleet]) -> None:
-    """A master with a verified backup that has refused a request provides all metrics."""
-    m1 = fleet("m1", prepare=with_snapshots())["m1"]
+def test_server_provides_exactly_the_documented_metrics(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+    """A master with PostgreSQL and a verified backup that has refused a request provides all metrics."""
+    m1 = fleet("m1", url=postgres.url(), prepare=with_snapshots())["m1"]
     m1.refused("GET", "/v1/applications/none")
     wait_for(lambda: places_of(m1), "the master has a place for snapshots")
     wait_for(lambda: ("ssod_rotation_values_remaining", "") in samples(m1), "the master has counted")

@@ -111,26 +111,23 @@ def test_server_with_a_new_key_can_replace_a_removed_one(fleet: Fleet, tmp_path:
 
 
 def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, postgres: Postgres) -> None:
-    """Each server has a copy in memory. A server that starts without the database may have missed a revocation, so it gives no
-    role to callers from other hosts.
-    """
+    """A server that starts without the database has the revocations in its ledger."""
     m1, m2, s1, s2 = (fleet[name] for name in ("m1", "m2", "s1", "s2"))
     boss = fleet.authority.issue(fleet.root, "boss")
     m1.ok("DELETE", "/v1/servers/s2")
     wait_for(lambda: refused(s1, s2.files), "s1 refuses s2", NOTIFIED, target=PROPAGATION_SECONDS)
     assert m2.call("GET", "/v1/revocations", files=boss)[0] == 200
+    wait_for(lambda: m2.ok("GET", "/v1/status")["local_copy"]["works"], "m2 has its local copy")
     postgres.stop()
     try:
         assert refused(s1, s2.files)
         m2.stop()
         m2.start()
-        status, document = m2.call("GET", "/v1/revocations", files=boss)
-        assert (status, document["type"]) == (503, "urn:holdfast:problem:database-unavailable")
-        status, document = m2.call("GET", "/v1/health", files=boss)
-        assert status == 503 and "has not yet read who may use the applications" in document["sentence"]
+        wait_for(lambda: m2.call("GET", "/v1/revocations", files=boss)[0] == 200, "m2 serves from its local copy")
+        assert refused(m2, s2.files)
     finally:
         postgres.start()
-    wait_for(lambda: m2.call("GET", "/v1/revocations", files=boss)[0] == 200, "m2 has read the database")
+    wait_for(lambda: m2.ok("GET", "/v1/status")["database"]["reachable"], "m2 has read the database")
     assert refused(m2, s2.files)
 
 

@@ -132,11 +132,12 @@ def replace_pg_hba(postgres: Postgres, rule: str) -> None:
 
 
 def test_wrong_password_is_named_and_needs_no_restart(fleet: FleetFactory) -> None:
-    """A standby that was restarted has its keyring, but cannot decrypt, because it has not read the applications."""
+    """A standby that starts without its local copy has its keyring, but cannot decrypt, because it knows no applications."""
     with running_postgres() as postgres:
         url = postgres.url()
         _, m2 = fleet("m1", "m2", url=url).servers
         m2.stop()
+        m2.remove_local_copy()
         postgres.execute(f"ALTER ROLE {SUPERUSER} PASSWORD 'right'")
         replace_pg_hba(postgres, "local all all scram-sha-256")
         (m2.root / "password").write_text("wrong")

@@ -49,6 +49,19 @@ def ext4_disk(place: Path) -> Iterator[Path]:
 
 
 @contextmanager
+def after_power_cut(disk: Path) -> Iterator[Path]:
+    """A second disk with only what the kernel has written to this `ext4_disk`."""
+    place = disk.with_name(f"{disk.name}-after")
+    place.mkdir()
+    _run("cp", str(disk.with_suffix(".image")), str(place / "image"))
+    _run("mount", "-o", "loop", str(place / "image"), str(place))
+    try:
+        yield place
+    finally:
+        _run("umount", "--lazy", str(place))
+
+
+@contextmanager
 def frozen(disk: Path) -> Iterator[None]:
     """Freeze the disk, as a snapshot of a virtual machine does. Writes then wait."""
     _run("fsfreeze", "--freeze", str(disk))

@@ -169,6 +169,11 @@ file = "{self.audit}"
         assert self.process is not None
         self.process.send_signal(number)
 
+    def remove_local_copy(self) -> None:
+        """The server must be stopped. It may not have made its copy yet."""
+        for path in self.root.glob("local-copy-*"):
+            path.unlink()
+
     def stop(self, number: int = signal.SIGTERM) -> int:
         if self.process is None:
             return 0

@@ -48,6 +48,7 @@ from ssod.db.engine import create_database_engine
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
+from ssod.local_copy.copy import LocalCopy
 from ssod.node.context import ServiceContext
 from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore
@@ -56,6 +57,7 @@ from ssod.node.sealed_cache import SealedCache
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.batch import BatchReEncryptor
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows
 from ssod.schemas.peers import PeerLook
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SealedCopy
@@ -213,6 +215,17 @@ class Network:
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 
+    def reach(self, caller: str, server: ServerRecord) -> Host:
+        """The host, if it answers this caller."""
+        if server.name in self.disconnected | self.silent or caller in self.disconnected or server.name not in self.hosts:
+            raise PeerFailed(f"no answer from {server.name}")
+        if server.name in self.old_versions:
+            raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
+        self._refuse_revoked(caller, server.name)
+        if caller not in self.hosts[server.name].node.view.enrolled:
+            raise PeerFailed(f"{caller} is not enrolled")
+        return self.hosts[server.name]
+
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
         if one in self.hosts[other].authorizer.revoked_keys:
@@ -257,6 +270,20 @@ class PeerLink:
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         return await self._network.fetch_ledger(self._name, server, request)
+
+    async def borrow_keyring(self, server: ServerRecord, timeout: float) -> tuple[Ledger, Keyring]:
+        try:
+            await self._network.reach(self._name, server).lender.merge_ledgers()
+            host = self._network.reach(self._name, server)
+            return host.node.ledger, Keyring.from_document(host.lender.lend(ADMIN, self._name).to_document())
+        except SsodError as error:
+            raise PeerFailed(error.detail) from None
+
+    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
+        return await self._network.reach(self._name, server).copy_offers.list_keys(table, after)
+
+    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows:
+        return await self._network.reach(self._name, server).copy_offers.read_rows(table, keys)
 
 
 class Host(Services):
@@ -310,6 +337,10 @@ class Host(Services):
         self.ha.ledger_store.load()
         random = counting_random(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)
+        directory, self.copy_executor = world.root / f"{name}.state", BlockingExecutor(1)
+        directory.mkdir(exist_ok=True)
+        self.copy = LocalCopy(self.node, directory, world.offline_max_age, self.copy_executor, self.warnings.append, has_file=True)
+        self.authorizer.use_copy(self.copy)
         self.context = ServiceContext(
             node=self.node,
             ha=self.ha,
@@ -318,6 +349,7 @@ class Host(Services):
             ssod_certificates=SsodCertificates(self.node, self.executor),
             audit=self.audit,
             feed=self.feed,
+            copy=self.copy,
             executor=self.executor,
             disk_executor=self.executor,
             random=random,
@@ -326,7 +358,7 @@ class Host(Services):
         )
         re_encryptor = partial(self.executor, BatchReEncryptor(self.database, random))
         config = Config(ServerConfig(name, f"{name}:7443"), DatabaseConfig(world.url), AccessConfig([]))
-        super().__init__(self.context, config, re_encryptor, self.host_checks, lambda: 0.0)
+        super().__init__(self.context, self.copy, config, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 
     def _record_certificate(self) -> None:
@@ -342,6 +374,8 @@ class Host(Services):
 
     def close(self) -> None:
         self.executor.close()
+        self.copy_executor.close()
+        self.copy.file.close()
         self.database.dispose()
 
 
@@ -355,6 +389,7 @@ class World:
         self.clock = FakeClock()
         self.network = Network()
         self.cache_max_age = 0.0
+        self.offline_max_age = 0.0
         self.checks_rights = True
         self.starts = itertools.count()
 

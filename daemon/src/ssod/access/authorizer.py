@@ -14,11 +14,11 @@ from msgspec.structs import astuple
 
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import AuditRecorder, Call
+from ssod.common.ports import AuditRecorder, Call, CopyReader, NotInCopy
 from ssod.core.access import ROLES_BY_RIGHT, Caller, Role, RoleGrants, effective_roles, require_right
 from ssod.core.ha.ledger import LedgerRevocation
 from ssod.core.names import VALID_NAME_PATTERN
-from ssod.db.records import Application, Revocation
+from ssod.db.records import AccessPolicy, Application, Revocation
 from ssod.db.signing.tables import PRINCIPAL_COLUMNS
 from ssod.errors import (
     ApplicationDisabled,
@@ -27,6 +27,7 @@ from ssod.errors import (
     CertificateRevoked,
     DatabaseUnavailable,
     SsoDisabled,
+    Unavailable,
 )
 
 # If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RIGHTS_RELOAD_SECONDS
@@ -104,6 +105,13 @@ class Authorizer:
         self._grants = configured
         # For each caller's name, one application in which that caller has a role.
         self._last_application: dict[str, str] = {}
+        self._copy: CopyReader | None = None
+        # Whether the rights are from the local copy, and whether they were ever read from the database and checked.
+        self.is_policy_copied = False
+        self._has_stored_policy = False
+
+    def use_copy(self, copy: CopyReader) -> None:
+        self._copy = copy
 
     def authorize(
         self,
@@ -148,15 +156,59 @@ class Authorizer:
 
         If the database cannot be reached, this keeps the old copy, and raises DatabaseUnavailable.
         """
-        if self._applications is None:
+        if self._applications is None or self.is_policy_copied:
             names = None
-        self._reloads_started += 1
-        reload_number = self._reloads_started
+        reload_number, has_keyring = self._next_reload_number(), self._repository.rights.host.keyring is not None
         self._reloads_running += 1
         try:
             policy = await self._executor(self._repository.read_policy, names)
+        except DatabaseUnavailable as error:
+            miss = self._copy.find_problem() if self._copy is not None and self._applications is None else None
+            raise (error if miss is None else miss.explain(error)) from None
         finally:
             self._reloads_running -= 1
+        if names is None:
+            # The database is newer than the copy, even if the copy was read later.
+            reload_number = self._next_reload_number() if self.is_policy_copied else reload_number
+            self.is_policy_copied, self._has_stored_policy = False, self._has_stored_policy or has_keyring
+        self._apply_policy(reload_number, names, policy)
+
+    def _next_reload_number(self) -> int:
+        self._reloads_started += 1
+        return self._reloads_started
+
+    async def reload_from_copy(self, *, is_first: bool = False) -> bool:
+        """If the database is lost and this server has no rights from it, read those in the local copy. Returns whether it did.
+        Pass `is_first` once the other servers were asked for their ledgers.
+        """
+        if (
+            self._copy is None
+            or not self._copy.is_database_lost
+            or self._has_stored_policy
+            or not (is_first or self.is_policy_copied)
+        ):
+            return False
+        rights = self._repository.rights
+        while True:
+            withdrawals = rights.withdrawals
+            try:
+                policy, _ = await self._copy.read((), lambda copy: AccessRepository(copy).read_policy())
+            except (NotInCopy, Unavailable):
+                self.forget_copied_policy()
+                return False
+            if self._has_stored_policy:
+                return False
+            if withdrawals == rights.withdrawals:
+                self.is_policy_copied = True
+                self._apply_policy(self._next_reload_number(), None, policy)
+                return True
+
+    def forget_copied_policy(self) -> None:
+        if self.is_policy_copied:
+            self.is_policy_copied, self._applications = False, None
+            self.stored_grants, self._grants = RoleGrants(), self.configured_grants
+
+    def _apply_policy(self, reload_number: int, names: Collection[str] | None, policy: AccessPolicy) -> None:
         # Reloads overlap: an older result must not overwrite a newer one.
         self._update_application_cache(reload_number, names, policy.applications)
         if reload_number < self._applied_reload:

@@ -5,6 +5,7 @@ import ssl
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from typing import TypeVar
 
 import httpcore
 import msgspec
@@ -24,9 +25,13 @@ from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
 from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
+from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows
 from ssod.schemas.peers import PeerLook
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
+
+Answer = TypeVar("Answer", bound=ApiAnswer)
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
 PEER_RESPONSE_TIMEOUT = 5.0
@@ -185,20 +190,37 @@ class PeerClient:
 
     async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Raises PeerFailed."""
+        return await self._ask(server, "/v1/peer/look", timeout, {"selftest": selftest}, PeerLook)
+
+    async def _ask(self, server: ServerRecord, path: str, timeout: float, body: object, answer: type[Answer]) -> Answer:
         try:
-            answer = await self._post(server, "/v1/peer/look", timeout, {"selftest": selftest})
-            return decode_answer(answer, PeerLook)
+            return decode_answer(await self._post(server, path, timeout, body), answer)
         except MSGSPEC_DECODE_ERRORS as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
-        try:
-            answer = await self._post(server, "/v1/peer/ledger", timeout, request._asdict())
-            reply = msgspec.json.decode(answer, type=LedgerAnswer)
-            return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
-        except (InvalidKeyring, *MSGSPEC_DECODE_ERRORS):
-            # The decoder's message can quote secrets from the answer, so drop it.
-            raise PeerFailed(f"{server.name} sent a ledger that cannot be read") from None
+        return _decode_ledger_answer(server, await self._post(server, "/v1/peer/ledger", timeout, request._asdict()))
+
+    async def borrow_keyring(self, server: ServerRecord, timeout: float) -> tuple[Ledger, Keyring]:
+        ledger, keyring = _decode_ledger_answer(server, await self._post(server, "/v1/peer/keyring/borrow", timeout, {}))
+        if keyring is None:
+            raise PeerFailed(f"{server.name} sent no keyring")
+        return ledger, keyring
+
+    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
+        return await self._ask(server, "/v1/peer/copy/keys", timeout, {"table": table, "after": after}, CopiedKeys)
+
+    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows:
+        return await self._ask(server, "/v1/peer/copy/rows", timeout, {"table": table, "keys": keys}, CopiedRows)
+
+
+def _decode_ledger_answer(server: ServerRecord, answer: bytes) -> tuple[Ledger, Keyring | None]:
+    try:
+        reply = msgspec.json.decode(answer, type=LedgerAnswer)
+        return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
+    except (InvalidKeyring, *MSGSPEC_DECODE_ERRORS):
+        # The decoder's message can quote secrets from the answer, so drop it.
+        raise PeerFailed(f"{server.name} sent a ledger that cannot be read") from None
 
 
 def decode_notice_answer(content: bytes) -> NoticeAnswer:

@@ -7,6 +7,7 @@ import msgspec
 
 from ssod.core import limits
 from ssod.core.history import HistoryDays, HistoryVersions
+from ssod.core.local_copy import NewerRowsChoice
 from ssod.core.validation_messages import PORT_PATTERN
 from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
@@ -238,7 +239,10 @@ class AdoptBody(RequestBody):
 
 
 class RepairBody(RequestBody):
+    """`newer_rows` says what to do with the configurations and rights that local copies have and the database lacks."""
+
     dry_run: bool = False
+    newer_rows: NewerRowsChoice = "keep"
 
 
 class PauseBody(RequestBody):
@@ -278,6 +282,16 @@ class LedgerBody(RequestBody):
     held_key_ids: list[str]
     wants_secrets: bool
     call_back: bool
+
+
+class CopiedKeysBody(RequestBody):
+    table: str
+    after: list[str] | None = None
+
+
+class CopiedRowsBody(RequestBody):
+    table: str
+    keys: Annotated[list[list[str]], msgspec.Meta(max_length=MAX_ITEMS_PER_BATCH)]
 
 
 class SnapshotPartBody(RequestBody):

@@ -16,7 +16,6 @@ from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry
 from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, write_entries
 from ssod.db.history import EntryKey
 from ssod.db.records import ConfigEntry, ConfigRecord
-from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
 from ssod.errors import NotFound
 
@@ -75,7 +74,7 @@ class ConfigRepository(Repository):
 
     def get_config(self, application: str, name: str) -> OpenedConfig:
         """Read a configuration with one request to the database. Raises ConfigNotFound, and the errors of `RowSigner.require`."""
-        signer = RowSigner(self._database.rights)
+        signer = self._database.new_signer()
         stored = self._read([(application, name)]).get((application, name))
         if stored is None:
             raise config_not_found_error(application, name)
@@ -85,7 +84,7 @@ class ConfigRepository(Repository):
 
     def find_to_replace(self, keys: Sequence[EntryKey]) -> list[OpenedConfig | None]:
         """Like `get_config`, but it returns a rejected configuration as such."""
-        signer, found = RowSigner(self._database.rights), self._read(keys)
+        signer, found = self._database.new_signer(), self._read(keys)
 
         def open_config(stored: StoredEntry) -> OpenedConfig:
             plaintexts = signer.decrypt_values(CONFIGS, *stored)

@@ -12,12 +12,13 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.access.authorizer import Permit
-from ssod.applications.config_repository import ConfigRepository
+from ssod.applications.config_repository import ConfigRepository, OpenedConfig
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.core.rights import RowId
 from ssod.db.changes import Change
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.db.signing.tables import Plaintexts
@@ -109,6 +110,7 @@ class ConfigService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: ConfigRepository) -> None:
         super().__init__(context)
         self._repository = repository
+        self._copy = context.copy
         self._cache: Cache[_CachedConfig] = Cache(
             "config",
             context.feed,
@@ -129,13 +131,28 @@ class ConfigService(ServiceBase):
 
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
         plaintexts: Plaintexts = {}
+        rows = [RowId("config", (application.name, name))]
 
         async def load() -> _CachedConfig:
             nonlocal plaintexts
-            record, plaintexts = await self._executor(self._repository.get_config, application.name, name)
+            recall = self._copy.before_database_read(rows)
+
+            def read() -> OpenedConfig:
+                recall()
+                return self._repository.get_config(application.name, name)
+
+            record, plaintexts = await self._executor(read)
+            self._copy.follow(rows)
             return _CachedConfig(record, {})
 
-        cached, cached_at = await self._cache.get_or_load((application.name, (name,)), load)
+        async def load_copy() -> tuple[_CachedConfig, datetime]:
+            nonlocal plaintexts
+            (record, plaintexts), as_of = await self._copy.read(
+                rows, lambda copy: ConfigRepository(copy).get_config(application.name, name)
+            )
+            return _CachedConfig(record, {}), as_of
+
+        cached, cached_at = await self._cache.get_or_load((application.name, (name,)), load, load_copy)
         if application.deleting:
             record = cached.record._replace(envelopes=application.omit_deleting_fields(cached.record.envelopes))
             cached = _CachedConfig(record, {})
@@ -196,8 +213,8 @@ class ConfigService(ServiceBase):
             return ConfigResponse(etag, None)
         config = self._audit_and_decrypt(permit, application, read, reveal=reveal)
         body = serialize(config)
-        if read.cached_at is None and self._cache.get_fresh(key) is cached:
-            keyring = self._node.keyring_for_decryption()
+        keyring = self._node.keyring_for_decryption()
+        if read.cached_at is None and self._cache.get_fresh(key) is cached and not keyring.decrypt_only:
             sealed = keyring.encrypt(_cached_response_place(application.name, name, reveal=reveal), body, self._random)
             before = cached.responses.get(reveal)
             cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)

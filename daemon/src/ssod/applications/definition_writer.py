@@ -74,9 +74,16 @@ def record_replacement(
 
 
 def insert_applications(
-    connection: SigningConnection, applications: Sequence[Application], author: Author, restored: int | None = None
+    connection: SigningConnection,
+    applications: Sequence[Application],
+    author: Author,
+    restored: int | None = None,
+    *,
+    keeps_identity: bool = False,
 ) -> list[Application]:
-    """Create applications, and return them as stored. With `restored`, it is a deleted one that comes back from this version."""
+    """Create applications, and return them as stored. With `restored`, it is a deleted one that comes back from this version.
+    With `keeps_identity`, the database has lost it.
+    """
     if not applications:
         return []
     names = [each.name for each in applications]
@@ -88,7 +95,7 @@ def insert_applications(
     history, newest, stored = HistoryWriter(connection, author), _read_newest(connection, names), []
     for each in applications:
         application = each
-        if restored is None:
+        if restored is None and not keeps_identity:
             is_reused = each.name in reused or connection.signer.was_deleted(APPLICATIONS.row_id({"name": each.name}))
             application = each._replace(created_at=history.next_time() if is_reused else 0)
         change = EntryChange(name=each.name, action="undelete" if restored else "create", restored=restored)

@@ -7,11 +7,12 @@ Like the database, the cache has ciphertexts, and never plaintext.
 import asyncio
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
 
 from ssod.common.change_feed import ChangeFeed
-from ssod.common.ports import Clock
+from ssod.common.ports import Clock, NotInCopy
 from ssod.db.changes import Change
 from ssod.errors import DatabaseUnavailable, NotFound
 from ssod.schemas.applications import ChangeKind
@@ -76,12 +77,14 @@ class Cache(Generic[V]):
         self._entries.move_to_end(key)
         return entry.value
 
-    async def get_or_load(self, key: Key, load: Callable[[], Awaitable[V]]) -> tuple[V, datetime | None]:
+    async def get_or_load(
+        self, key: Key, load: Callable[[], Awaitable[V]], load_copy: Callable[[], Awaitable[tuple[V, datetime]]] | None = None
+    ) -> tuple[V, datetime | None]:
         """Return the value. If the cache does not have it, `load` reads it from the database. If the database cannot be reached,
         also return when the cached value was last known to be current.
 
         Several readers at the same time share one call of `load`. Raises the exceptions of `load`, but DatabaseUnavailable only if
-        there is no cached value.
+        there is no cached value, and `load_copy` finds none in the local copy.
         """
         fresh = self.get_fresh(key)
         if fresh is not None:
@@ -89,17 +92,25 @@ class Cache(Generic[V]):
         entry = self._entries.get(key)
         if entry is not None and self._is_database_lost():
             return entry.value, entry.as_of
+        if load_copy is not None and self._is_database_lost():
+            with suppress(NotInCopy):
+                return await load_copy()
         loading = self._loads.get(key)
         if loading is None:
             loading = self._loads[key] = asyncio.create_task(self._load(key, load))
             loading.add_done_callback(_ignore_task_exception)
         try:
             return await asyncio.shield(loading), None
-        except DatabaseUnavailable:
+        except DatabaseUnavailable as error:
             entry = self._entries.get(key)
-            if entry is None:
+            if entry is not None:
+                return entry.value, entry.as_of
+            if load_copy is None:
                 raise
-            return entry.value, entry.as_of
+            try:
+                return await load_copy()
+            except NotInCopy as miss:
+                raise miss.explain(error) from None
 
     async def _load(self, key: Key, load: Callable[[], Awaitable[V]]) -> V:
         this_task = asyncio.current_task()

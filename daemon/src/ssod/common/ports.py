@@ -1,6 +1,8 @@
 """Defines what the services need from outside: the clock, the audit log, and the other servers."""
 
-from typing import NamedTuple, Protocol
+from collections.abc import Callable, Sequence
+from datetime import datetime
+from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
 
@@ -9,9 +11,15 @@ from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
+from ssod.core.rights import RowId
+from ssod.db.database import Database
 from ssod.db.records import ServerRecord
+from ssod.errors import DatabaseUnavailable
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows
 from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import PeerLook
+
+T = TypeVar("T")
 
 # How long a health check waits for the database or for the disk (seconds).
 HEALTH_CHECK_TIMEOUT = 0.8
@@ -113,7 +121,49 @@ class LedgerRequest(NamedTuple):
     call_back: bool
 
 
+class NotInCopy(Exception):
+    """The local copy has no valid answer. Without a `reason`, this server keeps no copy."""
+
+    def __init__(self, reason: str | None = None, next_step: str | None = None) -> None:
+        super().__init__(reason)
+        self._reason, self._next_step = reason, next_step
+
+    def explain(self, error: DatabaseUnavailable) -> DatabaseUnavailable:
+        if self._reason is None:
+            return error
+        detail = f"{error.detail}; this server cannot answer without it, because {self._reason}"
+        return DatabaseUnavailable(detail, next_step=self._next_step or error.next_step)
+
+
+class CopyReader(Protocol):
+    """This server's local copy of the SSO database (local_copy/copy.py)."""
+
+    @property
+    def is_database_lost(self) -> bool: ...
+
+    def find_problem(self) -> NotInCopy | None:
+        """Why the copy answers nothing at all, or None."""
+
+    def before_database_read(self, rows: Sequence[RowId]) -> Callable[[], None]:
+        """Call the result in a thread, before these entries are read. The server then refuses older ones than the copy has seen."""
+
+    def follow(self, rows: Sequence[RowId]) -> None:
+        """From now on, keep these rows in the copy."""
+
+    async def read(self, rows: Sequence[RowId], function: Callable[[Database], T]) -> tuple[T, datetime]:
+        """Run a repository's read on the copy, and also return when the copy was last current. `rows` are all on which the result
+        depends, or none for the rights. Raises NotInCopy and NoKeyring.
+        """
+
+
 class Peers(Protocol):
+    async def borrow_keyring(self, server: ServerRecord, timeout: float) -> tuple[Ledger, Keyring]:
+        """Raises PeerFailed, like the next two."""
+
+    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys: ...
+
+    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows: ...
+
     async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
         """Ask the master for the keyring. Raises PeerFailed."""
 

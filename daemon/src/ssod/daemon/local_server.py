@@ -18,6 +18,7 @@ from ssod.core.ha.takeover import PromotionPolicy
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.wiring import Services
 from ssod.db.ledger_file import LEDGER_FILE, SEALED_KEYRING_FILE
+from ssod.local_copy.copy import LocalCopy
 from ssod.node.clock_monitor import ClockMonitor
 from ssod.node.context import ServiceContext
 from ssod.node.ha.services import HaDependencies, HaServices
@@ -58,6 +59,9 @@ class LocalServer:
         ledger = Path(config.server.state_directory) / LEDGER_FILE
         ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
         self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
+        directory, has_file = Path(config.server.state_directory), database.dialect_name == "postgresql"
+        self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, has_file=has_file)
+        authorizer.use_copy(self.copy)
         self.context = ServiceContext(
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
@@ -66,6 +70,7 @@ class LocalServer:
             ssod_certificates=ssod_certificates,
             audit=audit,
             feed=ChangeFeed(lambda: os.urandom(8).hex()),
+            copy=self.copy,
             executor=resources.database_executor,
             disk_executor=disk,
             random=os.urandom,
@@ -74,7 +79,7 @@ class LocalServer:
         )
         worker = ReEncryptionWorkerClient(config.database.url, config.database.password_file)
         host_checks = [certificate.problem_as_tls_server, lambda: ssod_certificates.own_problem(certificate.identity)]
-        self.services = Services(self.context, config, worker, host_checks, certificate.expires_timestamp)
+        self.services = Services(self.context, self.copy, config, worker, host_checks, certificate.expires_timestamp)
 
 
 def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:

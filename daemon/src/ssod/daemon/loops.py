@@ -42,6 +42,8 @@ RIGHTS_CHECK_INTERVAL = 15.0
 SNAPSHOT_STATUS_INTERVAL = 15.0
 # Seconds between two checks whether a renewed certificate was refused.
 RENEWAL_CHECK_INTERVAL = 10.0
+# Seconds between two checks whether this server needs its local copy, or the keyring of a standby.
+OFFLINE_CHECK_INTERVAL = 1.0
 # Seconds between two checks whether a clock has jumped.
 CLOCK_CHECK_INTERVAL = 2.0
 
@@ -72,6 +74,8 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(CLOCK_CHECK_INTERVAL, server.services.future_times.move_back)
     yield repeat_forever(snapshots.run)
     yield repeat_every(SNAPSHOT_STATUS_INTERVAL, snapshots.monitor.try_refresh)
+    yield repeat_forever(server.services.copy_follower.run)
+    yield repeat_every(OFFLINE_CHECK_INTERVAL, server.services.offline.step)
     yield repeat_forever(rights.handle_news)
     yield repeat_forever(rights.follow_changes)
     yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))

@@ -87,6 +87,7 @@ class Daemon:
         ha.ledger_store.load()
         await ha.keyring_store.load()  # first, because the keyring says which database this server may use
         self._server.clock_monitor.load()
+        await self._server.copy.open()
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
@@ -99,8 +100,10 @@ class Daemon:
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
                 await ha.fetcher.refresh()
-                with suppress(SsodError):
-                    await self._context.authorizer.reload()
+                await self._server.services.offline.step()
+                if not self._context.authorizer.is_policy_copied:
+                    with suppress(SsodError):
+                        await self._context.authorizer.reload()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
@@ -125,6 +128,7 @@ class Daemon:
         cleanup, ha = self._cleanup, self._context.ha
         cleanup.push_async_callback(self._server.peers.close)
         cleanup.push_async_callback(self._resources.checkpoint_audit_log)
+        cleanup.push_async_callback(self._server.services.copy_follower.flush)
         cleanup.push_async_callback(ha.ledger_store.save)
         cleanup.push_async_callback(ha.lease.release)
         if ha.keyring_store.cache is not None:

@@ -42,6 +42,7 @@ class DaemonResources:
         # that does not answer.
         self._fsync_executor = cleanup.enter_context(closing(BlockingExecutor(1, AUDIT_CHECKPOINT_TIMEOUT, disk_timeout_error)))
         self.disk_executor = cleanup.enter_context(closing(BlockingExecutor(1, timeout_error=disk_timeout_error)))
+        self.copy_executor = cleanup.enter_context(closing(BlockingExecutor(1, timeout_error=disk_timeout_error)))
         self.listener_executor = cleanup.enter_context(closing(BlockingExecutor(1)))
         # DatabaseSync has its own threads, because all other database threads may be waiting for a lost database.
         self.sync_executor = cleanup.enter_context(closing(BlockingExecutor(6, timeout_error=self._on_database_timeout)))

@@ -18,6 +18,7 @@ from ssod.failover.rollback_routes import RollbackRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
 from ssod.history.routes import HistoryRoutes
+from ssod.local_copy.routes import LocalCopyRoutes
 from ssod.mappings.routes import MappingRoutes
 from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
@@ -60,6 +61,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         services.rights_monitor,
         services.snapshots.monitor,
         services.snapshots.find_newest,
+        services.describe_copy,
     )
     page = StatusPageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [
@@ -84,6 +86,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *ServerRoutes(context, ServerRepository(context.database)).routes(),
         *PeerKeyringRoutes(context, services.mastership).routes(),
         *RollbackRoutes(context, services.repair).routes(),
+        *LocalCopyRoutes(context, services.lender, services.copy_offers).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),
         *TakeoverRoutes(services.pauses).routes(),
     ]

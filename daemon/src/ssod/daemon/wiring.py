@@ -1,6 +1,7 @@
 """Creates the services of a server."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
@@ -33,6 +34,15 @@ from ssod.history.repository import HistoryRepository
 from ssod.history.restore_repository import RestoreRepository
 from ssod.history.restorer import Restorer
 from ssod.history.service import HistoryService
+from ssod.local_copy.copy import LocalCopy
+from ssod.local_copy.follower import CopyFollower
+from ssod.local_copy.lending import KeyringLender
+from ssod.local_copy.offers import CopyOffers
+from ssod.local_copy.offline import OfflineService
+from ssod.local_copy.source import CopySource
+from ssod.local_copy.status import describe_local_copy
+from ssod.local_copy.write_back import WriteBackService
+from ssod.local_copy.write_back_repository import WriteBackRepository
 from ssod.mappings.credentials import CredentialService
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingService
@@ -61,6 +71,7 @@ class Services:
     def __init__(
         self,
         context: ServiceContext,
+        copy: LocalCopy,
         config: Config,
         re_encryptor: ReEncryptor,
         host_checks: Sequence[Callable[[], str | None]],
@@ -74,7 +85,10 @@ class Services:
         self.re_encryption_counter = ReEncryptionCounter(context, rotation)
         self.snapshots = SnapshotService(context, config, self.re_encryption_counter)
         self.snapshot_receiver = create_receiver(config, context.warn)
-        self.metrics = Metrics(context.node, certificate_expires, self.re_encryption_counter, self.snapshots.monitor)
+        self.describe_copy = partial(describe_local_copy, context.node, copy)
+        self.metrics = Metrics(
+            context.node, certificate_expires, self.re_encryption_counter, self.snapshots.monitor, self.describe_copy
+        )
         self.roles = RoleService(access, context.authorizer, context.executor)
         self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
         rights = RightsRepository(database)
@@ -98,13 +112,17 @@ class Services:
         self.exporter = StoreExporter(context, ExportRepository(database), environment)
         self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 
+        self.copy_follower, self.offline = CopyFollower(context, copy, CopySource(database)), OfflineService(context, copy)
+        self.lender, self.copy_offers = KeyringLender(context, copy), CopyOffers(copy)
+        write_back = WriteBackService(context, self.copy_offers, WriteBackRepository(database))
+
         self.secret = SecretService(context, environment)
         self.rotation = RotationService(context, environment, rotation, self.re_encryption_counter, re_encryptor)
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
         self.repair = RollbackRepairService(
-            context, self.mastership, RollbackRepairRepository(database), rights, self.snapshots.accept_restore
+            context, self.mastership, RollbackRepairRepository(database), rights, write_back, self.snapshots.accept_restore
         )
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)

@@ -61,6 +61,9 @@ class Database:
         """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
         self.rights = rights
 
+    def new_signer(self) -> RowSigner:
+        return RowSigner(self.rights)
+
     def restrict_to(self, own_environments: Callable[[], frozenset[str]]) -> None:
         """From now on, refuse every transaction while the database has none of these environments, unless there are none."""
         self._own_environments = own_environments
@@ -146,7 +149,7 @@ class Database:
     def transaction_on(self, engine: Engine) -> Iterator[SigningConnection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
-            announced, signer, is_committing = TransactionChanges(), RowSigner(self.rights), False
+            announced, signer, is_committing = TransactionChanges(), self.new_signer(), False
             try:
                 connection = SigningConnection(engine, signer)
                 with connection, connection.begin():

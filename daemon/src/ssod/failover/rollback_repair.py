@@ -7,12 +7,15 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
+from ssod.core.local_copy import NewerRowsChoice
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
+from ssod.local_copy.write_back import WriteBackService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
+from ssod.schemas.local_copy import NewerRows
 
 # How long to wait until the other servers have read the repaired database (seconds).
 REPAIR_NOTICE_TIMEOUT = 2.0
@@ -27,6 +30,7 @@ class RollbackRepairResult(NamedTuple):
     repaired: list[str]
     lost: list[str]
     missing_key_ids: list[str]
+    newer: NewerRows
 
 
 def plan_rollback_repair(
@@ -59,6 +63,7 @@ class RollbackRepairService(ServiceBase):
         mastership: MastershipService,
         repository: RollbackRepairRepository,
         rights: RightsRepository,
+        copies: WriteBackService,
         accept_restore: Callable[[], Awaitable[None]],
     ) -> None:
         super().__init__(context)
@@ -67,9 +72,10 @@ class RollbackRepairService(ServiceBase):
         self._mastership = mastership
         self._repository = repository
         self._rights = rights
+        self._copies = copies
         self._accept_restore = accept_restore
 
-    async def repair(self, call: Call, *, dry_run: bool) -> RollbackRepairResult:
+    async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice = "keep") -> RollbackRepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
@@ -82,14 +88,22 @@ class RollbackRepairService(ServiceBase):
         repairable = node.view.rollback.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.health.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
-        elif repairable:
+        elif repairable or newer_rows != "keep":
             node.require_master()
-        rows = await self._write_back(permit, dry_run=dry_run)
+        newer = NewerRows()
+        if node.rights.is_checked and node.keyring is not None and node.settings.may_become_master:
+            # Before the servers accept older rows, so that no program gets one that a copy can replace.
+            is_restoring = newer_rows == "restore" and not dry_run
+            if is_restoring and repairable:
+                await self._write_back_losses(permit)
+            newer = await self._copies.run(permit, dry_run=not is_restoring)
+        rows = await self._write_back(permit, dry_run=dry_run, discards=newer_rows == "discard")
         if not dry_run:
             await self._accept_restore()
         lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [*(each for each in repairable if each not in lost), *rows]
-        return RollbackRepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
+        has_changed = bool(repaired or (newer.rows and newer_rows != "keep"))
+        return RollbackRepairResult(has_changed, repaired, lost, node.view.rollback.missing_key_ids(node.keyring), newer)
 
     async def activate_and_repair(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
@@ -106,12 +120,12 @@ class RollbackRepairService(ServiceBase):
             await self._accept_restore()
         return changed or bool(repairable), replies
 
-    async def _write_back(self, permit: Permit, *, dry_run: bool) -> list[str]:
+    async def _write_back(self, permit: Permit, *, dry_run: bool, discards: bool = False) -> list[str]:
         """Repair the environment and the rights. Returns a phrase for each repaired row."""
         node = self._node
         has_losses = bool(node.view.rollback.repairable_losses(node.keyring))
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
-        rows = await self._repair_rights(permit, dry_run=dry_run) if has_rights else []
+        rows = await self._repair_rights(permit, dry_run=dry_run, discards=discards) if has_rights else []
         if has_losses and not dry_run:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
@@ -119,7 +133,7 @@ class RollbackRepairService(ServiceBase):
             await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
         return rows
 
-    async def _repair_rights(self, permit: Permit, *, dry_run: bool) -> list[str]:
+    async def _repair_rights(self, permit: Permit, *, dry_run: bool, discards: bool) -> list[str]:
         """Remove the withdrawn rights from the rows, and make all servers accept older rows. Another server may have seen a newer
         one, so do this even if this server has noticed nothing.
         """
@@ -129,7 +143,10 @@ class RollbackRepairService(ServiceBase):
             permit.audit("repair rights")
         withdrawn = await self._executor(self._rights.repair, node.clock.now().utc, dry_run=dry_run)
         if not dry_run:
-            await self._ledger_sync.publish(Ledger(node.ledger.environment, repairs=node.ledger.repairs + 1))
+            ledger = node.ledger
+            await self._ledger_sync.publish(
+                Ledger(ledger.environment, repairs=ledger.repairs + 1, discards=ledger.discards + discards)
+            )
         return [*(_describe_withdrawal(right) for right in withdrawn), *(f"{row} as the current version" for row in older)]
 
     async def _write_back_losses(self, permit: Permit) -> None:

@@ -33,8 +33,14 @@ class RollbackRoutes(ServiceBase, RouteGroup):
         problems=(NotMaster, ActivationRefused, StaleEpoch, MastershipUnconfirmed, NoKeyring),
     )
     async def repair(self, request: Request, body: RepairBody) -> Repaired:
-        result = await self._repair.repair(request.call, dry_run=body.dry_run)
-        return Repaired(changed=result.changed, repaired=result.repaired, lost=result.lost, missing_key_ids=result.missing_key_ids)
+        result = await self._repair.repair(request.call, dry_run=body.dry_run, newer_rows=body.newer_rows)
+        return Repaired(
+            changed=result.changed,
+            repaired=result.repaired,
+            lost=result.lost,
+            missing_key_ids=result.missing_key_ids,
+            newer=result.newer,
+        )
 
     @route(
         "POST",

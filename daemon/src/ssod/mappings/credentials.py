@@ -1,6 +1,7 @@
 """Looks up a caller's own credentials. No role allows a caller to get the credentials of another principal."""
 
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 
 from ssod.common.cache import Cache, CacheLimits
@@ -8,6 +9,7 @@ from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.crypto.places import credential_place
 from ssod.core.mappings import principals_for_mapping_lookup, supports_mappings
+from ssod.core.rights import RowId
 from ssod.db.records import Application, EncryptedMapping, Mapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
 from ssod.mappings.repository import MappingRepository
@@ -35,6 +37,7 @@ class CredentialService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: MappingRepository) -> None:
         super().__init__(context)
         self._repository = repository
+        self._copy = context.copy
         self._cache: Cache[EncryptedMapping] = Cache(
             "mapping",
             context.feed,
@@ -70,8 +73,10 @@ class CredentialService(ServiceBase):
         """
         principals = principals_for_mapping_lookup(application.type, caller, server)
 
-        async def load() -> EncryptedMapping:
-            sealed = await self._executor(self._repository.find_first_by_position, application.name, principals)
+        rows = [RowId("mapping", (application.name, each)) for each in principals] if application.flags.credential_cache else []
+
+        def find(repository: MappingRepository) -> EncryptedMapping:
+            sealed = repository.find_first_by_position(application.name, principals)
             if sealed is None:
                 raise MappingNotFound(
                     f"application {application.name} has no mapping for {caller.name}",
@@ -79,8 +84,20 @@ class CredentialService(ServiceBase):
                 )
             return sealed
 
-        if application.flags.credential_cache:
-            sealed, cached_at = await self._cache.get_or_load((application.name, tuple(sorted(principals))), load)
+        async def load() -> EncryptedMapping:
+            recall = self._copy.before_database_read(rows)
+
+            def read() -> EncryptedMapping:
+                recall()
+                return find(self._repository)
+
+            sealed = await self._executor(read)
+            self._copy.follow(rows)
+            return sealed
+
+        if rows:
+            load_copy = partial(self._copy.read, rows, lambda copy: find(MappingRepository(copy)))
+            sealed, cached_at = await self._cache.get_or_load((application.name, tuple(sorted(principals))), load, load_copy)
         else:
             sealed, cached_at = await load(), None
         if application.deleting:

@@ -19,7 +19,6 @@ from ssod.db.history import EntryKey
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import EncryptedMapping, Mapping, MappingChange
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, VersionConflict
 
@@ -150,7 +149,7 @@ class MappingRepository(Repository):
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database. Raises the errors of `RowSigner.require`.
         """
-        signer = RowSigner(self._database.rights)
+        signer = self._database.new_signer()
         first_principal = (
             select(_m.principal)
             .where(_m.application == application, _m.principal.in_(list(principals)))

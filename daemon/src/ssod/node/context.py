@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from ssod.access.authorizer import Authorizer, Permit
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import AuditLogStatus
+from ssod.common.ports import AuditLogStatus, CopyReader
 from ssod.core.crypto.keyring import RandomBytesSource
 from ssod.core.history import Author
 from ssod.db.database import Database
@@ -27,6 +27,7 @@ class ServiceContext:
     ssod_certificates: SsodCertificates
     audit: AuditLogStatus
     feed: ChangeFeed
+    copy: CopyReader
     executor: BlockingExecutor
     disk_executor: BlockingExecutor
     random: RandomBytesSource

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from ssod.common.ports import AuditLogStatus
 from ssod.core.audit import AuditProblem
+from ssod.core.crypto.keyring import decrypt_only_error
 from ssod.core.ha import health_messages as messages
 from ssod.core.ha import hints
 from ssod.core.ha.grace import GraceFacts, grace_seconds_left
@@ -88,6 +89,13 @@ class Health:
         node = self._node
         return any(each.may_become_master and name != node.state.master for name, each in node.view.enrolled.items())
 
+    @property
+    def could_borrow_keyring(self) -> bool:
+        """Whether this plain server has started from its local copy, and lacks only the keyring."""
+        node = self._node
+        is_offline = node.view.last_known is None and bool(node.view.enrolled)
+        return is_offline and node.keyring is None and not node.settings.may_become_master
+
     def _grace_seconds_left(self) -> float | None:
         """For how many more seconds this server may encrypt without a master. None if its configuration sets no limit."""
         node, keyring, known, now = self._node, self._node.keyring, self._node.view.last_known, self._node.clock.now()
@@ -116,8 +124,8 @@ class Health:
         if keyring is None:
             return self.no_keyring_error()
         grace = self._grace_seconds_left()
-        while_detached = (grace is None or grace > 0) and node.keyring_holder.expiry is None
-        return node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
+        while_detached = (grace is None or grace > 0) and node.keyring_holder.expiry is None and not keyring.decrypt_only
+        refusal = node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
             self._state_for_messages,
             keyring,
             node.clock.now(),
@@ -125,6 +133,7 @@ class Health:
             while_detached=while_detached,
             decrypts=self.can_decrypt,
         )
+        return refusal or (decrypt_only_error() if keyring.decrypt_only else None)
 
     def no_keyring_error(self) -> Unavailable:
         node = self._node
@@ -151,6 +160,7 @@ class Health:
             promotion=settings.promotion,
             is_paused=are_pauses_fresh and takeovers is not None and bool(takeovers.pauses),
             lost_seconds=now.monotonic - since,
+            could_borrow_keyring=self.could_borrow_keyring,
         )
 
     @property

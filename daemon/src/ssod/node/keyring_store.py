@@ -229,6 +229,15 @@ class KeyringStore:
             self._node.keyring_holder.drop_if_expired()  # otherwise the new keyring would keep the expiry of the cached one
             await self._replace_if_changed(change(self._node.keyring))
 
+    async def use_if_missing(self, keyring: Keyring) -> bool:
+        """Use a borrowed keyring, unless the master has answered meanwhile. It is never written to the disk."""
+        async with self._lock:
+            self._node.keyring_holder.drop_if_expired()
+            if self._node.keyring is not None:
+                return False
+            self._node.keyring_holder.set_keyring(keyring)
+            return True
+
     async def update_backup_flag(self) -> None:
         """Mark the keyring as backed up if the database has a verified backup. Only the master does this. The other servers get the
         keyring from the master.

@@ -77,7 +77,10 @@ class LedgerStore:
     def merge(self, other: Ledger) -> bool:
         """Add what this server or another enrolled one knows. Returns whether anything was new."""
         ours = self._node.ledger
-        return other.environment == ours.environment and self._set_if_changed(merge_ledgers(ours, other))
+        is_new = other.environment == ours.environment and self._set_if_changed(merge_ledgers(ours, other))
+        if is_new:
+            self._node.view.update_enrolled()
+        return is_new
 
     def merge_from_database(self, stored: StoredLedger, current: bytes | None) -> None:
         """Add what the database has, except for records that this server cannot authenticate. `current` is its current secret."""

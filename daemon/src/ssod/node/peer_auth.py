@@ -20,7 +20,9 @@ class PeerAuthenticator(ServiceBase):
             raise NotEnrolled(
                 f"the certificate of {peer.name} is only for clients", next_step="a server needs one that also allows serverAuth"
             )
-        await self._authorizer.ensure_loaded()
+        # If the servers are those of the local copy, the ledger has the revocations.
+        if self._node.view.last_known is not None or not self._node.view.listed:
+            await self._authorizer.ensure_loaded()
         self._authorizer.reject_revoked_certificate(peer.key)
         await self._ssod_certificates.require(peer, peer.name)
         name = self._find_enrolled_name(peer)

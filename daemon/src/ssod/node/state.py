@@ -132,7 +132,7 @@ class Node:
         keyring = self.keyring_holder.keyring
         if keyring is None:
             raise self.health.no_keyring_error()
-        is_usable = keyring.backed_up and self.view.rollback.encrypt_refusal(keyring) is None
+        is_usable = keyring.backed_up and not keyring.decrypt_only and self.view.rollback.encrypt_refusal(keyring) is None
         if is_usable and self.keyring_holder.expiry is None and is_attached_to_master(self.state, self.clock.monotonic()):
             return keyring
         if (refusal := self.health.encrypt_refusal()) is not None:

@@ -1,6 +1,6 @@
 """What this server knows of the environment: its last read of the database, the enrolled servers, and its ledger."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 
 from ssod.core.clock_watch import ClockReading
@@ -64,6 +64,13 @@ class DatabaseView:
         self._roster_basis = basis
         self._has_checked_a_server |= any(server.is_signed for server in servers)
         self.update_enrolled()
+
+    def set_copied_servers(self, servers: Iterable[ServerRecord]) -> None:
+        """Use the servers of the local copy until the database has answered."""
+        if self.last_known is None:
+            self.listed = {server.name: server for server in servers}
+            self._has_checked_a_server |= any(server.is_signed for server in self.listed.values())
+            self.update_enrolled()
 
     def roster_basis(self) -> object:
         """What decides whether the signature of an enrolment is valid, besides the row."""

@@ -77,7 +77,8 @@ class RightsMonitor(ServiceBase):
             [Change("unit-credential", "", "/".join(each[1:3])) for each in parts if each[0] == "unit_credential"]
         )
         try:
-            await self._authorizer.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
+            if not await self._authorizer.reload_from_copy():
+                await self._authorizer.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
         except Exception as error:
             # Whoever writes to the database can make this read fail, and must not keep a right in that way.
             self._authorizer.drop_withdrawn(right for right, each in new.items() if each.is_active)

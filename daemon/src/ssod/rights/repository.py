@@ -177,7 +177,11 @@ def _needs_repair(table: SignedTable, inspected: InspectedRow) -> bool:
 
 def _replace_or_delete(connection: SigningConnection, table: SignedTable, row: Columns, new: Columns | None) -> None:
     if new is not None:
-        connection.execute(update(table.table).filter_by(**key_of(table, row)).values(connection.signer.sign(table, new)))
+        # An application keeps its time of signing, so that a newer one in a local copy can still replace it.
+        signed = (
+            connection.signer.carry_over(table, row, new) if table is tables.APPLICATIONS else connection.signer.sign(table, new)
+        )
+        connection.execute(update(table.table).filter_by(**key_of(table, row)).values(signed))
     else:
         connection.execute(delete(table.table).filter_by(**key_of(table, row)))
     announce_changes(connection, _change_of(table, row))

@@ -6,6 +6,7 @@ from ssod.core.backups import BackupFileState
 from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
+from ssod.schemas.local_copy import LocalCopy, describe_copy_warnings
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.rollback import Rollback
@@ -79,6 +80,7 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     unfit: list[str] = []
     can_encrypt: bool
     can_decrypt: bool
+    keyring_borrowed: bool = False
     audit_problem: str = ""
     memory_problem: str = ""
     certificate_expires_at: Time
@@ -146,3 +148,13 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     rollback: Rollback | None = None
     rights: RightsStatus | None = None
     snapshots: SnapshotStatus | None = None
+    local_copy: LocalCopy | None = None
+
+
+def describe_copy_concerns(status: Status) -> list[str]:
+    """A server that does not check rights has no copy, but it already has a warning about the rights."""
+    copy = status.local_copy
+    if copy is None or status.rights is None or not status.rights.checked:
+        return []
+    problems = [] if copy.works else [f"it would not work without the database, because {copy.problem}"]
+    return problems + describe_copy_warnings(copy)

@@ -15,6 +15,7 @@ from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import SsodError
 from ssod.node.state import Node
 from ssod.rotation.progress import ROTATION_PHASES, ReEncryptionCounter
+from ssod.schemas.local_copy import LocalCopy
 from ssod.snapshots.monitor import SnapshotMonitor
 
 
@@ -191,14 +192,45 @@ class _SnapshotMetricsCollector(Collector):
         yield GaugeMetricFamily("ssod_values_vanished", vanished, value=status.loss is not None)
 
 
+class _CopyMetricsCollector(Collector):
+    def __init__(self, describe: Callable[[], LocalCopy | None]) -> None:
+        self._describe = describe
+
+    def collect(self) -> Iterator[GaugeMetricFamily]:
+        copy = self._describe()
+        if copy is None:
+            return
+        current_at = datetime.fromisoformat(copy.current_at).timestamp() if copy.current_at else 0
+        for name, text, value in (
+            ("ssod_offline_ready", "Whether this server would serve after a start without the SSO database.", copy.works),
+            (
+                "ssod_local_copy_timestamp_seconds",
+                "When the local copy was last known to be current; 0 if it never was.",
+                current_at,
+            ),
+            (
+                "ssod_local_copy_newer_rows",
+                "Configurations and rights that the local copy has and the database lacks.",
+                copy.newer_rows,
+            ),
+        ):
+            yield GaugeMetricFamily(name, text, value=float(value))
+
+
 class Metrics:
     def __init__(
-        self, node: Node, certificate_expires: Callable[[], float], counter: ReEncryptionCounter, snapshots: SnapshotMonitor
+        self,
+        node: Node,
+        certificate_expires: Callable[[], float],
+        counter: ReEncryptionCounter,
+        snapshots: SnapshotMonitor,
+        describe_copy: Callable[[], LocalCopy | None],
     ) -> None:
         self._registry = CollectorRegistry()
         self._registry.register(_NodeMetricsCollector(node, certificate_expires))
         self._registry.register(_RotationMetricsCollector(counter))
         self._registry.register(_SnapshotMetricsCollector(snapshots))
+        self._registry.register(_CopyMetricsCollector(describe_copy))
         # Use plain numbers, because only one thread counts. A Counter has a lock, and takes ten times as long.
         self._values = {"encrypt": 0, "decrypt": 0}
         self._registry.register(_CryptoOperationsCollector(self._values))

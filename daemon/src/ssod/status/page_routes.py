@@ -12,7 +12,7 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.schemas.snapshots import describe_concerns
-from ssod.schemas.status import describe_way_back
+from ssod.schemas.status import describe_copy_concerns, describe_way_back
 from ssod.status.assets import STATUS_PAGE_HEADERS, STATUS_PAGE_HTML
 from ssod.status.page import LastKnownEnvironment, StatusPage
 from ssod.status.reporter import StatusReporter
@@ -47,6 +47,7 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
         ]
         snapshots = describe_concerns(status.snapshots.places, status.snapshots.loss) if status.snapshots is not None else None
         concerns = unfit + [each for each in (snapshots, status.database.collation_problem) if each]
+        concerns += describe_copy_concerns(status)
         if not status.database.reachable:
             concerns.append(f"if the SSO database is lost, {describe_way_back(status.database)}")
         if status.environment is not None and is_backup_file_lost(status.environment.backup_file):

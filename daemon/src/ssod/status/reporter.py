@@ -22,6 +22,7 @@ from ssod.node.state import Node
 from ssod.rights.monitor import RightsMonitor
 from ssod.schemas import status as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
+from ssod.schemas.local_copy import LocalCopy
 from ssod.schemas.master import Candidate, PromotionMode
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.rollback import Rollback
@@ -44,6 +45,7 @@ class StatusReporter(ServiceBase):
         rights: RightsMonitor,
         snapshots: SnapshotMonitor,
         find_newest_snapshot: Callable[[], Awaitable[str | None]],
+        describe_copy: Callable[[], LocalCopy | None],
     ) -> None:
         super().__init__(context)
         self._eligibility = eligibility
@@ -52,6 +54,7 @@ class StatusReporter(ServiceBase):
         self._snapshots = snapshots
         self._find_newest_snapshot = find_newest_snapshot
         self._identity = identity
+        self._describe_copy = describe_copy
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
         self._audit = context.audit
@@ -117,6 +120,7 @@ class StatusReporter(ServiceBase):
                 unfit=unfit,
                 can_encrypt=node.health.can_encrypt,
                 can_decrypt=node.health.can_decrypt,
+                keyring_borrowed=node.keyring is not None and node.keyring.decrypt_only,
                 audit_problem=node.health.audit_problem.message if node.health.audit_problem is not None else "",
                 memory_problem=node.memory.problem or "",
                 certificate_expires_at=format_timestamp(self._identity().expiry.at),
@@ -146,6 +150,7 @@ class StatusReporter(ServiceBase):
                 sentence=node.rights.describe(),
             ),
             snapshots=self._snapshots.status,
+            local_copy=self._describe_copy(),
         )
 
     def server_answers(self) -> list[Server]:

@@ -43,6 +43,20 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
         )
 
 
+def find_conflicting_grants(connection: Connection, grants: Sequence[UnitCredential]) -> list[UnitCredential]:
+    """Those that `_reject_conflicting_grant` would refuse."""
+    query = select(t.unit_credential).where(t.unit_credential.c.credential.in_({each.credential for each in grants}))
+    stored = connection.execute(query).all()
+    return [
+        each
+        for each in grants
+        if any(
+            row.credential == each.credential and row.application != each.application and unit_names_overlap(row.unit, each.unit)
+            for row in stored
+        )
+    ]
+
+
 def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[UnitCredential]:
     """The grants that count. Raises NoKeyring if this server cannot check one."""
     signer = connection.signer

@@ -1,7 +1,5 @@
 """Gives values to systemd units when they start, as systemd credentials. A grant says which unit gets which value, and under which
 name.
-
-If this server has used a grant before, the grant also works while the database is lost.
 """
 
 import re
@@ -12,6 +10,7 @@ from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
 from ssod.core.names import require_valid_name
+from ssod.core.rights import RowId
 from ssod.core.units import SYSTEMD_UNIT_PATTERN, unit_template_name
 from ssod.db.applications import require_config_store, require_declared_fields
 from ssod.db.records import UnitCredential
@@ -46,6 +45,7 @@ class UnitCredentialService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: UnitCredentialRepository, configurations: ConfigService) -> None:
         super().__init__(context)
         self._repository = repository
+        self._copy = context.copy
         self._configurations = configurations
         self._cache: Cache[UnitCredential] = Cache(
             "unit-credential",
@@ -110,9 +110,14 @@ class UnitCredentialService(ServiceBase):
         return await self._configurations.reveal_field(permit, "load unit credential", grant.application, grant.config, grant.field)
 
     async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
-        """Return the grant for this credential. If the database is lost, use the copy from the last read."""
+        """Return the grant for this credential. If the database is lost, use the cache or the local copy."""
         template = unit_template_name(unit)
         units = [unit, template] if template else [unit]
         key = ("", tuple(f"{each}/{credential}" for each in units))
-        grant, _ = await self._cache.get_or_load(key, lambda: self._executor(self._repository.find, units, credential))
+        rows = [RowId("unit_credential", (each, credential)) for each in units]
+        grant, _ = await self._cache.get_or_load(
+            key,
+            lambda: self._executor(self._repository.find, units, credential),
+            lambda: self._copy.read(rows, lambda copy: UnitCredentialRepository(copy).find(units, credential)),
+        )
         return grant

@@ -1,5 +1,7 @@
 """`ssoctl database repair`: writes back what the SSO database has lost in a restore or a failover."""
 
+from typing import Annotated
+
 import typer
 
 from ssod.cli.common.client import api_path
@@ -8,20 +10,35 @@ from ssod.cli.common.options import AsJson, DryRun
 from ssod.cli.common.output import echo, print_indented_json
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
+from ssod.core.local_copy import NewerRowsChoice
+from ssod.schemas.local_copy import NewerRows
 from ssod.schemas.rollback import Repaired
 
 
-def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = False) -> None:
+def repair(
+    context: typer.Context,
+    newer_rows: Annotated[
+        NewerRowsChoice,
+        typer.Option(
+            "--newer-rows",
+            help="What to do with the configurations and rights that the servers' local copies have and the database lacks.",
+        ),
+    ] = "keep",
+    dry_run: DryRun = False,
+    as_json: AsJson = False,
+) -> None:
     """After a restore or a failover of the database, write back the rotations, prunes and revocations that it has lost. Run this on
     the master. If the database has lost a change of master too, this server becomes the master.
     """
-    client, path, body = get_session(context).client, api_path("master", "repair"), {"dry_run": dry_run}
+    client, path = get_session(context).client, api_path("master", "repair")
+    body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows != "keep" else {})}  # an older ssod knows no choice
     step = ChangeStep("the SSO database was repaired", "ssoctl status")
     response = client.post_read_only(path, body, Repaired) if dry_run else client.send_change("POST", path, body, Repaired, step)
     result = response.document
     if as_json:
         print_indented_json(response.raw)
     else:
+        _print_newer_rows(result.newer or NewerRows(), newer_rows, dry_run=dry_run)
         _print_repair_result(result, dry_run=dry_run)
     if result.lost or result.missing_key_ids:
         raise CliError(
@@ -34,10 +51,26 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
         )
 
 
+def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice, *, dry_run: bool) -> None:
+    done = {"keep": "a local copy has a newer", "restore": "wrote back the newer", "discard": "discarded the newer"}
+    planned = done | {"restore": "would write back the newer", "discard": "would discard the newer"}
+    for each in newer.rows:
+        echo(f"{(planned if dry_run else done)[choice]} {each}")
+    for each in newer.skipped:
+        echo(f"NOT written back: {each}")
+    for each in newer.deleted:
+        echo(f"the database has the {each}, which was deleted later: delete it again if it must go")
+    if newer.silent_servers:
+        also = f", which {'would be' if dry_run else 'are'} discarded too" if choice == "discard" else ""
+        echo(f"the local copies of {', '.join(newer.silent_servers)} could not be read, and may have newer rows{also}")
+    if newer.rows and choice == "keep":
+        echo("next: run this with --newer-rows restore, or with --newer-rows discard if you went back on purpose")
+
+
 def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
         echo(f"{'would write' if dry_run else 'wrote'} back {each}")
-    if not result.changed and not result.lost:
+    if not result.changed and not result.lost and not (result.newer and result.newer.rows):
         echo("the servers cannot tell whether the SSO database has lost values, mappings or new rights")
         echo("it has every rotation, revocation and withdrawal that the servers remember: unchanged")
     elif result.changed and not dry_run:

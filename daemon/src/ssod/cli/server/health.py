@@ -20,7 +20,7 @@ from ssod.cli.server.status_tables import (
 )
 from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
 from ssod.schemas.snapshots import describe_failed_removals, describe_loss, describe_overdue
-from ssod.schemas.status import Environment, Status, ThisServer, describe_way_back
+from ssod.schemas.status import Environment, Status, ThisServer, describe_copy_concerns, describe_way_back
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
 MAX_SERVERS_PER_FINDING = 10
@@ -75,6 +75,7 @@ def find_health_problems(status: Status, certificate_days: int, now: datetime) -
     if not status.database.reachable:
         yield HealthFinding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
         yield HealthFinding(Health.WARNING, f"if it is lost, {describe_way_back(status.database)}")
+    yield from (HealthFinding(Health.WARNING, each) for each in describe_copy_concerns(status))
     if status.environment is None:
         return
     yield from _environment_health_findings(status, status.environment)

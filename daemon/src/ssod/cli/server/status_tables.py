@@ -10,6 +10,7 @@ from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.core.backups import is_backup_file_lost
 from ssod.core.ha import staleness
+from ssod.schemas.local_copy import describe_copy_warnings
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
 from ssod.schemas.snapshots import describe_loss, describe_place
@@ -38,6 +39,7 @@ def status_table(status: Status) -> Table:
     ]
     if not database.reachable:
         rows.append(("if it is lost", describe_way_back(database)))
+    rows += _local_copy_status_rows(status)
     rows += [("SORT ORDER CHANGED", database.collation_problem)] if database.collation_problem else []
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     if status.rollback is not None:
@@ -47,6 +49,20 @@ def status_table(status: Status) -> Table:
     rows += _snapshot_status_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
+
+
+def _local_copy_status_rows(status: Status) -> list[tuple[str, str | None]]:
+    copy = status.local_copy
+    if copy is None:
+        is_off = status.database.kind == "postgresql"
+        return [("without the database", "serves nothing after a start, because it keeps no local copy")] if is_off else []
+    if not copy.works:
+        row = "WITHOUT THE DATABASE", f"serves nothing after a start, because {copy.problem}"
+    elif status.database.reachable:
+        row = "without the database", f"starts, and serves {copy.configurations:,} configuration{'s' * (copy.configurations != 1)}"
+    else:
+        row = "without the database", f"serving the copy of {copy.current_at}; it ends at {copy.ends_at}"
+    return [row, *(("LOCAL COPY", each) for each in describe_copy_warnings(copy))]
 
 
 def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import Final
+from typing import Any, Final
 
 import msgspec
 from cryptography.hazmat.primitives import hashes
@@ -16,7 +16,7 @@ from ssod.core.crypto import envelope
 from ssod.core.crypto.aead import AES_KEY_BYTES, NONCE_BYTES, Xaes256Gcm
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.errors import MSGSPEC_DECODE_ERRORS, CiphertextRejected, UnknownKeyId
+from ssod.errors import MSGSPEC_DECODE_ERRORS, CiphertextRejected, NoKeyring, UnknownKeyId
 
 RandomBytesSource = Callable[[int], bytes]
 
@@ -100,6 +100,12 @@ class _KeyringDocument(msgspec.Struct, forbid_unknown_fields=True):
 KEYRING_DOCUMENT_FORMAT: Final = "holdfast keyring 1"
 
 
+def decrypt_only_error() -> NoKeyring:
+    return NoKeyring(
+        "this server has got its keyring from a standby, only to decrypt", next_step="use another server, or bring back a master"
+    )
+
+
 class InvalidKeyring(Exception):
     """The keyring document is malformed, or contradicts itself."""
 
@@ -110,19 +116,28 @@ class Keyring:
 
     `environment` is the environment's id. `epoch` is the number of the master that distributed the keyring: each new master has a
     higher one. `backed_up` says whether the current secret has a verified backup. Without such a backup, the secret cannot encrypt.
+    A keyring that a server has borrowed from a standby is `decrypt_only`: it neither encrypts nor signs.
     """
 
-    __slots__ = ("backed_up", "current", "environment", "epoch", "etag", "keys")
+    __slots__ = ("backed_up", "current", "decrypt_only", "environment", "epoch", "etag", "keys")
 
     def __init__(
-        self, environment: str, epoch: int, current: MasterSecret, retired: Iterable[MasterSecret] = (), *, backed_up: bool
+        self,
+        environment: str,
+        epoch: int,
+        current: MasterSecret,
+        retired: Iterable[MasterSecret] = (),
+        *,
+        backed_up: bool,
+        decrypt_only: bool = False,
     ) -> None:
         self.environment = environment
         self.epoch = epoch
         self.current = current
         self.backed_up = backed_up
+        self.decrypt_only = decrypt_only
         self.keys: Mapping[bytes, MasterSecret] = {key.id: key for key in (current, *retired)}
-        digest = hashlib.sha256(f"{environment} {epoch} {backed_up} {current.id.hex()}".encode())
+        digest = hashlib.sha256(f"{environment} {epoch} {backed_up} {current.id.hex()}{' borrowed' * decrypt_only}".encode())
         for identifier in sorted(self.keys):
             digest.update(identifier)
         self.etag = f'"{digest.hexdigest()[:32]}"'
@@ -131,31 +146,37 @@ class Keyring:
     def retired_secrets(self) -> tuple[MasterSecret, ...]:
         return tuple(key for key in self.keys.values() if key is not self.current)
 
+    def _with(self, **changes: Any) -> Keyring:
+        same = {name: getattr(self, name) for name in ("environment", "epoch", "current", "backed_up", "decrypt_only")}
+        return Keyring(**{**same, "retired": self.retired_secrets, **changes})
+
     def with_epoch(self, epoch: int) -> Keyring:
-        return Keyring(self.environment, epoch, self.current, self.retired_secrets, backed_up=self.backed_up)
+        return self._with(epoch=epoch)
 
     def with_backed_up_flag(self, backed_up: bool) -> Keyring:
-        return Keyring(self.environment, self.epoch, self.current, self.retired_secrets, backed_up=backed_up)
+        return self._with(backed_up=backed_up)
+
+    def as_decrypt_only(self) -> Keyring:
+        return self._with(decrypt_only=True)
 
     def with_current_secret(self, name: bytes) -> Keyring:
         current = self.keys[name]
         others = [key for key in self.keys.values() if key is not current]
-        return Keyring(self.environment, self.epoch, current, others, backed_up=self.backed_up and current is self.current)
+        return self._with(current=current, retired=others, backed_up=self.backed_up and current is self.current)
 
     def with_secret(self, secret: MasterSecret) -> Keyring:
-        return Keyring(self.environment, self.epoch, self.current, (*self.retired_secrets, secret), backed_up=self.backed_up)
+        return self._with(retired=(*self.retired_secrets, secret))
 
     def with_secrets_of(self, other: Keyring | None, exclude: Collection[bytes] = ()) -> Keyring:
         """Add the secrets of another keyring, if it belongs to the same environment."""
         if other is None or other.environment != self.environment:
             return self
         more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in exclude]
-        return Keyring(self.environment, self.epoch, self.current, (*self.retired_secrets, *more), backed_up=self.backed_up)
+        return self._with(retired=(*self.retired_secrets, *more))
 
     def without_secrets(self, names: Collection[bytes]) -> Keyring:
         """Remove these secrets, but never the current one."""
-        others = [key for key in self.retired_secrets if key.id not in names]
-        return Keyring(self.environment, self.epoch, self.current, others, backed_up=self.backed_up)
+        return self._with(retired=[key for key in self.retired_secrets if key.id not in names])
 
     def require_secret(self, name: bytes) -> MasterSecret:
         try:
@@ -171,6 +192,8 @@ class Keyring:
         return self.encrypt_many(place, (plaintext,), random)[0]
 
     def encrypt_many(self, place: CiphertextPlace, plaintexts: Sequence[bytes], random: RandomBytesSource) -> list[bytes]:
+        if self.decrypt_only:
+            raise decrypt_only_error()
         return envelope.seal_envelopes(
             self.current.cipher, self.current.id, random(NONCE_BYTES * len(plaintexts)), place, plaintexts
         )

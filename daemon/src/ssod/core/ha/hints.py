@@ -15,6 +15,7 @@ HINT_STOP_DUPLICATE_SERVER = (
 # of a later change of the master (a higher epoch). The promotion sets an epoch that is higher than all earlier ones.
 HINT_PROMOTE_AFTER_RESTORE = "make one server the master of the restored database: run promote_master.yml -e sso_new_master=HOST"
 HINT_FIX_DATABASE = "bring the database back; this server recovers by itself within seconds"
+HINT_START_STANDBY = "start a standby or the master: this server then gets the keyring, and serves from its local copy"
 DATABASE_LOST_RUNBOOK = "docs/runbooks/database-lost.md"
 HINT_RESTORE_DATABASE = f"correct the URL of the database, or run restore_database.yml ({DATABASE_LOST_RUNBOOK})"
 HINT_RESTORE_OR_REMOVE = f"{HINT_RESTORE_DATABASE}. To give up all values and begin again, see docs/operations/removal.md"
@@ -61,6 +62,7 @@ class DetachedHintFacts(NamedTuple):
     promotion: PromotionPolicy = PromotionPolicy()
     is_paused: bool = False
     lost_seconds: float = 0.0
+    could_borrow_keyring: bool = False
 
 
 def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> str:
@@ -72,6 +74,7 @@ def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> 
         (facts.is_removed, HINT_ADD_SERVER_AGAIN),
         (state.duplicate is not None and state.duplicate.is_copy, HINT_STOP_DUPLICATE_SERVER),
         (facts.renewal_hint is not None, facts.renewal_hint or ""),
+        (facts.could_borrow_keyring, HINT_START_STANDBY),
         (state.database_error is not None, state.database_hint or HINT_FIX_DATABASE),
         (state.older_epoch is not None, HINT_WAIT_FOR_TAKEOVER if takes_over else HINT_PROMOTE_AFTER_RESTORE),
         (state.mastership is not Mastership.PASSIVE, HINT_FIX_DATABASE),  # its confirmation is late, and no error has arrived yet

@@ -63,8 +63,9 @@ class LedgerRecord(msgspec.Struct, frozen=True, order=True):
 class Ledger(msgspec.Struct, frozen=True, dict=True):
     """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch.
 
-    The last three fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
-    `repairs` rises whenever an administrator accepts the older values of a restored database.
+    The last four fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
+    `repairs` rises whenever an administrator accepts the older values of a restored database. `discards` rises with it if the
+    local copies must forget their newer rows. It is not in the digest, which must agree with that of release 0.2.0.
     """
 
     environment: str = ""
@@ -76,6 +77,7 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
     withdrawals: dict[str, Withdrawal] = {}
     repairs: int = 0
     has_checked_rights: bool = False
+    discards: int = 0
 
     @property
     def active_prunes(self) -> list[LedgerRecord]:
@@ -154,6 +156,7 @@ def merge_ledgers(ours: Ledger, theirs: Ledger) -> Ledger:
         merge_withdrawals(ours.withdrawals, theirs.withdrawals),
         max(ours.repairs, theirs.repairs),
         ours.has_checked_rights or theirs.has_checked_rights,
+        max(ours.discards, theirs.discards),
     )
 
 
@@ -175,9 +178,11 @@ def sign_ledger_records(
 ) -> dict[LedgerRecord, bytes]:
     """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place.
 
-    A server without a keyring cannot sign. The other servers then learn of the records from its ledger.
+    A server without its own keyring cannot sign. The other servers then learn of the records from its ledger.
     """
-    return {record: keyring.encrypt(_ledger_record_place(record), b"", random) for record in records} if keyring is not None else {}
+    if keyring is None or keyring.decrypt_only:
+        return {}
+    return {record: keyring.encrypt(_ledger_record_place(record), b"", random) for record in records}
 
 
 def is_authentic_ledger_record(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:

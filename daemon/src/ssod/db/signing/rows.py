@@ -90,7 +90,7 @@ def _bulk_update_sql(table: SignedTable) -> str:
 def sign_rows_as_they_are(connection: SigningConnection, table: SignedTable, rows: Sequence[Columns]) -> None:
     """Use this only for rows that this transaction has written, and for those from before the first secret."""
     signer = connection.signer
-    if signer.keyring is not None:
+    if signer.can_sign:
         store_signatures(connection, table, [NewSignature(row, signer.sign(table, row)["signature"]) for row in rows])
 
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
-from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
@@ -40,6 +40,7 @@ class RowSigner:
         self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
         self._only_if_seen = False
+        self._accepts_older = False
         self._own_keyring: Keyring | None = None
         self.is_checked = state.is_checked
 
@@ -51,9 +52,17 @@ class RowSigner:
         """Call this before work on many rows, so that they do not displace the rows that programs use from the server's memory."""
         self._only_if_seen = True
 
+    def accept_older(self) -> None:
+        """Call this if an administrator has said that the database went back. Its rows then count, despite newer ones."""
+        self._accepts_older = True
+
     @property
     def keyring(self) -> Keyring | None:
         return self._own_keyring or self.state.host.keyring
+
+    @property
+    def can_sign(self) -> bool:
+        return self.keyring is not None and not self.keyring.decrypt_only
 
     def decrypt_values(self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS) -> Plaintexts:
         """Leaves out values that cannot be decrypted. Pass the result to the other methods, so that they need not decrypt again."""
@@ -80,7 +89,7 @@ class RowSigner:
         # Values may be missing, because removing a field deletes them without signing each row again.
         if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
             return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
-        newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
+        newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence and not self._accepts_older else 0
         return judge_age(signature, table.rights_of(row), self._withdrawals.get(keyring.environment, {}), newest)
 
     def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
@@ -139,6 +148,8 @@ class RowSigner:
         """Raises NoKeyring if the server checks rights, but cannot check or sign a row."""
         if self.is_checked and self.keyring is None:
             raise self.state.host.no_keyring_error()
+        if self.keyring is not None and self.keyring.decrypt_only:
+            raise decrypt_only_error()
 
     def sign(
         self,
@@ -151,7 +162,7 @@ class RowSigner:
         """Return the row with its signature, which is None without a keyring. Withdraws the rights that only `old` has."""
         row_id, rights, keyring = table.row_id(row), table.rights_of(row), self.keyring
         replaced_at = self._replace(table, old, rights) if old is not None else 0
-        if keyring is None:
+        if keyring is None or not (self.can_sign or rights or table.rights is None):  # `sso disable` needs no signature
             return {**row, "signature": None}
         # A signature must be newer than all that it replaces, even if a clock has gone back.
         signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))

@@ -120,6 +120,7 @@ class LedgerSync:
         with suppress(PeerFailed):
             if await self.pull(server, call_back=call_back):
                 spawn_background_task(self._sync())
+                await self._store.save()  # without the database, nothing else would
 
     def _other_servers(self) -> list[ServerRecord]:
         return [each for name, each in self._node.view.enrolled.items() if name != self._node.state.server]
@@ -127,10 +128,10 @@ class LedgerSync:
     def _start_pulls(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
         return {server.name: spawn_background_task(self._pull_in_background(server)) for server in servers}
 
-    async def pull_from_all(self) -> None:
+    async def pull_from_all(self, timeout: float = LEDGER_PULL_TIMEOUT) -> None:
         """Ask every other server, and wait for the answers."""
         if tasks := self._start_pulls(self._other_servers()):
-            await asyncio.wait(tasks.values(), timeout=LEDGER_PULL_TIMEOUT)
+            await asyncio.wait(tasks.values(), timeout=timeout)
 
     async def pull_before_mastership(self, previous_master: str | None = None) -> None:
         """Ask other servers before this one acts as the master. If its disk and the database were both rolled back, only they know.

@@ -1,0 +1,269 @@
+"""A server's local copy, as the event loop uses it: says whether it may be used, and lets the repositories read it."""
+
+import sqlite3
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import TypeVar
+
+from msgspec.structs import replace
+from sqlalchemy.exc import DBAPIError
+
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import NotInCopy
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.ha.cache_expiry import MAX_CLOCK_SETBACK_SECONDS
+from ssod.core.ha.hints import HINT_START_STANDBY
+from ssod.core.ha.state import Instant
+from ssod.core.rights import RowId, Signature, Verdict
+from ssod.db.database import Database
+from ssod.db.schema import REVISION
+from ssod.db.signing.signer import RowSigner
+from ssod.db.signing.tables import Columns, SignedTable
+from ssod.errors import NoKeyring, Rejected
+from ssod.local_copy.file import COPY_FILE_PATTERN, COPY_FORMAT, CopyCounts, CopyFile, Header, shred_copies
+from ssod.local_copy.pending import PendingWork
+from ssod.node.state import Node
+from ssod.system import audit_barrier
+
+T = TypeVar("T")
+
+# After these errors of SQLite, the file is still good.
+_DISK_ERRORS = {sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_BUSY}
+
+
+class CopyFailed(Exception):
+    """The file cannot be used at the moment. The copy has reported why."""
+
+
+class _CopyDatabase(Database):
+    """Its rows are checked like those of the SSO database, but a bad one says nothing about that database."""
+
+    def __init__(self, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
+        super().__init__(file.engine)
+        self._on_bad_row = on_bad_row
+
+    def new_signer(self) -> RowSigner:
+        on_bad_row = self._on_bad_row
+
+        class Signer(RowSigner):
+            def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
+                if verdict.cause in {"unsigned", "altered"}:
+                    on_bad_row()
+                return verdict
+
+        return Signer(self.rights)
+
+
+class LocalCopy:
+    """Implements `CopyReader`. With a `max_age` of 0 (seconds), there is no copy. `thread` must have one thread."""
+
+    def __init__(
+        self, node: Node, directory: Path, max_age: float, thread: BlockingExecutor, warn: Callable[[str], None], *, has_file: bool
+    ) -> None:
+        self.max_age = max_age
+        self.file = CopyFile(directory / COPY_FILE_PATTERN.format(REVISION))
+        self.pending = PendingWork()
+        self.header: Header | None = None
+        self.counts = CopyCounts()
+        # When the copy was last known to be current.
+        self.current_at: Instant | None = None
+        self.disk_problem: str | None = None
+        self.damage: str | None = None
+        self.is_removed = False
+        self.is_kept = has_file and max_age > 0
+        self._node = node
+        self._thread = thread
+        self._warn = warn
+        self._database = _CopyDatabase(self.file, self.pending.request_check)
+        self._database.use_rights(node.rights)
+
+    @property
+    def is_database_lost(self) -> bool:
+        return self._node.state.database_error is not None
+
+    @property
+    def ends_at(self) -> datetime | None:
+        return self.current_at.utc + timedelta(seconds=self.max_age) if self.current_at is not None else None
+
+    async def run(self, function: Callable[..., T], *arguments: object) -> T:
+        """Run a function that uses the file. Raises CopyFailed. If the file is damaged, the next update makes it anew."""
+        await audit_barrier.wait_for_audit_lines()  # its error says nothing about the file
+        try:
+            result, is_changed = await self._thread(lambda: self.file.run(function, *arguments))
+        except Exception as error:  # an edited file can cause any error
+            cause = error.orig if isinstance(error, DBAPIError) else error
+            code = getattr(cause, "sqlite_errorcode", 0)
+            if isinstance(cause, OSError) or (code & 0xFF in _DISK_ERRORS and code != sqlite3.SQLITE_READONLY_DBMOVED):
+                problem = f"{self.file.path} cannot be written: {getattr(cause, 'strerror', None) or cause}"
+                if problem != self.disk_problem:
+                    self._warn(f"the local copy gets old, because {problem}")
+                self.disk_problem = problem
+            else:
+                self._give_up(f"it is damaged ({cause if isinstance(cause, sqlite3.Error) else type(cause).__name__})")
+            raise CopyFailed from None
+        if is_changed:
+            self.pending.request_check()
+        return result
+
+    async def check_file(self) -> None:
+        """Call this regularly, so that the status does not promise a start from a file that was deleted or cut off."""
+        if self.header is not None and await self.run(self.file.read_header) is None:
+            self._give_up("it was deleted")
+
+    def _give_up(self, reason: str) -> None:
+        self._warn(f"the local copy {self.file.path} will be made anew from the database, because {reason}")
+        self.header, self.current_at, self.counts, self.damage = None, None, CopyCounts(), reason
+
+    async def open(self) -> None:
+        """Call this at the start, after the ledger is read."""
+        with suppress(CopyFailed):
+            if not self.is_kept:
+                await self.run(shred_copies, self.file.path.parent)
+            elif (header := await self.run(self.file.read_header)) is not None:
+                if (header.format, header.environment, header.server) != self._identity():
+                    self._give_up("it belongs to another server, or this server has lost its ledger")
+                elif self._node.settings.may_become_master or not header.has_all_configs:  # a former standby needs less
+                    self.header, self.counts = header, await self.run(self.file.count)
+
+    def _identity(self) -> tuple[str, str, str]:
+        return COPY_FORMAT, self._node.ledger.environment, self._node.state.server
+
+    async def create(self) -> None:
+        (copy_format, environment, server), ledger = self._identity(), self._node.ledger
+        header = Header(
+            format=copy_format,
+            environment=environment,
+            server=server,
+            has_all_configs=self._node.settings.may_become_master,
+            repairs=ledger.repairs,
+            discards=ledger.discards,
+        )
+        await self.run(self.file.create, header)
+        self.header = header
+
+    async def destroy(self) -> None:
+        """Call this when this server was removed from the environment."""
+        was_removed, self.is_removed = self.is_removed, True
+        self.header, self.current_at, self.counts = None, None, CopyCounts()
+        if not was_removed or self.disk_problem is not None:
+            with suppress(CopyFailed):
+                await self.run(self.file.destroy)
+                await self.run(shred_copies, self.file.path.parent)
+                self.disk_problem = None
+
+    def mark_attached(self) -> None:
+        self.is_removed = False
+
+    def _stamp_place(self) -> CiphertextPlace:
+        return CiphertextPlace("", "local copy", self._node.state.server, "")
+
+    def mark_current(self, at: Instant) -> None:
+        self.current_at, self.damage = at, None
+
+    async def write_header(self, header: Header, keyring: Keyring | None, random: RandomBytesSource) -> None:
+        """Also records how old the copy is. That time is encrypted, so that nobody can extend the copy's life. Without `keyring`,
+        the earlier time stays.
+        """
+        if self.current_at is not None and keyring is not None:
+            stamp = keyring.encrypt(self._stamp_place(), repr(self.current_at.utc.timestamp()).encode(), random)
+            header = replace(header, stamp=stamp, age=0.0)
+        if self.current_at is not None:
+            header = replace(header, age=max(header.age, self._node.clock.monotonic() - self.current_at.monotonic))
+        await self.run(self.file.write_header, header)
+        if self.header is not None:
+            self.header, self.disk_problem = header, None
+
+    async def recount(self) -> None:
+        self.counts = await self.run(self.file.count)
+
+    def problem(self) -> str | None:
+        """Why this server cannot serve from its copy, or None."""
+        node = self._node
+        if not self.is_kept or not node.rights.is_checked:
+            return f"it keeps no local copy{' while rights are not checked' * self.is_kept}"
+        if self.is_removed:
+            return "it was removed from the environment, and its local copy is destroyed"
+        if self.header is None or (self.header.stamp is None and self.current_at is None):
+            reason = self.disk_problem or self.damage
+            return f"its local copy must be made anew: {reason}" if reason else "its local copy is not complete yet"
+        if self.current_at is None and (problem := self._read_stamp(self.header)):
+            return problem
+        assert self.current_at is not None  # noqa: S101  for the type checker
+        if node.clock.monotonic() - self.current_at.monotonic >= self.max_age:
+            return f"its local copy ended at {self.ends_at:%Y-%m-%dT%H:%M:%SZ} (offline.max_age)"
+        return None
+
+    def _read_stamp(self, header: Header) -> str | None:
+        """After a start, only the clock tells the age. So a wrong clock must not fix it: it may be right again soon."""
+        keyring, now = self._node.keyring, self._node.clock.now()
+        if keyring is None:
+            return "it has no keyring to check its local copy"
+        try:
+            at = float(keyring.without_secrets(self._node.pruned_key_ids).decrypt(self._stamp_place(), header.stamp or b""))
+        except Rejected:
+            return "its local copy was changed outside ssod, or its master secret is pruned or missing"
+        age, since = now.utc.timestamp() - at, datetime.fromtimestamp(at, UTC)
+        if age < header.age - MAX_CLOCK_SETBACK_SECONDS:
+            return "its clock has gone back, so the age of its local copy is unknown: set the clock"
+        if max(age, header.age) >= self.max_age:
+            return f"its local copy ended at {since + timedelta(seconds=self.max_age):%Y-%m-%dT%H:%M:%SZ} (offline.max_age)"
+        self.current_at = Instant(now.monotonic - max(age, header.age), since)
+        return None
+
+    def before_database_read(self, rows: Sequence[RowId]) -> Callable[[], None]:
+        rights, sequence, header = self._node.rights, self._node.rights.sequence, self.header
+        is_binding = header is not None and header.repairs == self._node.ledger.repairs and rights.is_checked
+
+        def recall() -> None:
+            with suppress(sqlite3.Error):  # the next update reports it
+                for row in rows if is_binding else ():
+                    if newest := self.file.read_newest(row):
+                        rights.remember(row, Signature(newest, b""), sequence)
+
+        return recall
+
+    def follow(self, rows: Sequence[RowId]) -> None:
+        if self.is_kept:
+            self.pending.add_wanted(rows)
+
+    def find_problem(self) -> NotInCopy | None:
+        node, problem = self._node, self.problem()
+        if problem is None:
+            return None
+        return NotInCopy(problem if self.is_kept else None, HINT_START_STANDBY if node.health.could_borrow_keyring else None)
+
+    async def read(self, rows: Sequence[RowId], function: Callable[[Database], T]) -> tuple[T, datetime]:
+        if (problem := self.find_problem()) is not None:
+            raise problem
+        if self.current_at is None or self.pending.blocks(rows, can_write=self.disk_problem is None):
+            raise NotInCopy("its local copy lacks the last change")
+        as_of, recall = self.current_at.utc, self.before_database_read([row for row in rows if row.table != "unit_credential"])
+
+        def read() -> T:
+            notes = self.file.read_notes(rows)
+            if any(each.is_stale for each in notes.values()):
+                raise NotInCopy("its local copy lacks the last change")
+            if any(each.deleted_at and not each.has_row for each in notes.values() if each.row.table == "config"):
+                raise NotInCopy(
+                    "its local copy says that this was deleted", "if it must exist, write it again when the database is back"
+                )
+            if any(row.table == "mapping" and row not in notes for row in rows):
+                raise LookupError  # the caller could get the account of another mapping
+            recall()
+            return function(self._database)
+
+        try:
+            return await self._thread(read), as_of
+        except (NoKeyring, NotInCopy):
+            raise
+        except Exception:  # even "not found" says nothing about the database, and an edited file can cause any error
+            is_partial = not self._node.settings.may_become_master and any(row.table == "config" for row in rows)
+            next_step = "ask a standby, which has all configurations, or bring the database back" if is_partial else None
+            raise NotInCopy("its local copy does not have this", next_step) from None
+
+    async def read_unchecked(self, function: Callable[[Database], T]) -> T:
+        """For the list of servers, which a server needs to get its keyring. Raises CopyFailed."""
+        return await self.run(function, self._database)

@@ -1,0 +1,278 @@
+"""Keeps the local copy current. Each `step` does a limited amount of work, and reads announced changes before all else."""
+
+import asyncio
+from collections.abc import AsyncIterator, Collection
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.rights import RowId
+from ssod.db.signing import tables
+from ssod.db.signing.signer import RowSigner
+from ssod.db.signing.tables import SignedTable
+from ssod.errors import DatabaseUnavailable
+from ssod.local_copy.copy import CopyFailed, LocalCopy
+from ssod.local_copy.file import shred_copies
+from ssod.local_copy.pending import Scope, change_of
+from ssod.local_copy.rows import COPIED_TABLES, RIGHTS_TABLES, group_by_table
+from ssod.local_copy.source import CopySource
+from ssod.local_copy.updates import UpdateContext, apply_rows, check_rows, set_rows_aside
+from ssod.node.context import ServiceBase, ServiceContext
+
+ROWS_PER_PAGE = 500
+# After an update, collect changes for this long (seconds), so that many writes share one sync of the disk.
+UPDATE_PAUSE_SECONDS = 0.2
+# Seconds between two steps if nothing was announced.
+IDLE_SECONDS = 1.0
+# Seconds between two records of the copy's age if nothing changes, and between two comparisons if there are no notifications.
+STAMP_INTERVAL = 60.0
+# A stop of ssod waits this long for the last update (seconds).
+FLUSH_TIMEOUT = 1.0
+
+
+async def _is_finished(work: AsyncIterator[None]) -> bool:
+    """Do its next part."""
+    async for _ in work:
+        return False
+    return True
+
+
+class CopyFollower(ServiceBase):
+    def __init__(self, context: ServiceContext, copy: LocalCopy, source: CopySource) -> None:
+        super().__init__(context)
+        self._copy = copy
+        self._pending = copy.pending
+        self._source = source
+        self._feed = context.feed
+        self._warn = context.warn
+        self._comparison: AsyncIterator[None] | None = None
+        self._check: AsyncIterator[None] | None = None
+        # What the last steps have known. A change of it needs another comparison or check.
+        self._known: dict[str, object] = {}
+        self._stamp_due = float("-inf")
+        self._lock = asyncio.Lock()
+        if copy.is_kept:
+            context.feed.subscribe(copy.pending)
+
+    async def run(self) -> None:
+        """Call this again and again."""
+        self._pending.begin_step()
+        if await self.step():
+            return
+        await asyncio.sleep(UPDATE_PAUSE_SECONDS)  # limits the load on the disk
+        with suppress(TimeoutError):
+            async with asyncio.timeout(IDLE_SECONDS):
+                await self._pending.wait_for_work()
+
+    async def step(self) -> bool:
+        """Returns whether a comparison or a check has more to do."""
+        async with self._lock:
+            try:
+                return await self._step()
+            except BaseException as error:  # an interrupted comparison or check must begin again
+                self._comparison = self._check = None
+                self._known.clear()
+                if not isinstance(error, CopyFailed):
+                    raise
+                return False
+
+    async def _step(self) -> bool:
+        node, copy = self._node, self._copy
+        if node.health.server_removed_message is not None:
+            await copy.destroy()
+        elif node.is_attached:
+            copy.mark_attached()
+        await copy.check_file()
+        can_read = node.view.environment is not None and not copy.is_database_lost and node.keyring is not None
+        if not copy.is_kept or copy.is_removed or not node.rights.is_checked or (copy.header is None and not can_read):
+            self._pending.finish(self._pending.announced, self._pending.announced_roles, ())
+            self._known.clear()
+            return False
+        if copy.header is None:
+            await copy.create()
+            self._known.clear()
+        self._notice_changes()
+        try:
+            if can_read:
+                await self._update()
+        except DatabaseUnavailable:  # DatabasePoller reports this
+            can_read, self._comparison = False, None
+            self._pending.compare_all()
+        if not can_read:
+            await self._set_announced_aside()
+        is_comparing = can_read and (self._comparison is not None or bool(self._pending.scopes))
+        is_checking = not is_comparing and await self._continue_check()
+        await self._write_header_if_due()
+        return is_comparing or is_checking
+
+    def _has_changed(self, name: str, value: object) -> bool:
+        known, self._known[name] = self._known.get(name, self), value
+        return known is not value and known != value
+
+    def _notice_changes(self) -> None:
+        node, ledger, environment = self._node, self._node.ledger, self._node.view.last_known
+        if self._has_changed("secrets", (node.key_id, node.rights.signing_key_ids(), self._keyring_to_encrypt() is None)):
+            self._pending.compare_all()
+            self._pending.request_check()
+            self._stamp_due = float("-inf")
+        minute = None if self._feed.is_connected else node.clock.monotonic() // STAMP_INTERVAL
+        if self._has_changed("repairs", (ledger.repairs, ledger.discards, minute)):
+            self._pending.compare_all()
+        if self._has_changed("roster", environment and environment.roster):
+            self._pending.add_scopes(Scope(tables.SERVERS))
+        if self._has_changed("withdrawals", node.rights.withdrawals) and self._copy.counts.newer:
+            self._pending.add_scopes(*map(Scope, RIGHTS_TABLES))
+
+    def _keyring_to_encrypt(self) -> Keyring | None:
+        node, keyring = self._node, self._node.keyring
+        is_own = keyring is not None and keyring.backed_up and not keyring.decrypt_only and node.keyring_holder.expiry is None
+        return keyring if keyring is not None and is_own and keyring.current.id not in node.ledger.retired_key_ids else None
+
+    def _has_all(self, table: SignedTable) -> bool:
+        return table.values is None or (table is tables.CONFIGS and self._node.settings.may_become_master)
+
+    async def _update(self) -> None:
+        started, was_connected, ledger = self._node.clock.now(), self._feed.is_connected, self._node.ledger
+        await self._read_announced()
+        was_comparing = self._comparison is not None or bool(self._pending.scopes)
+        if self._comparison is None and self._pending.scopes:
+            self._comparison = self._compare(self._pending.take_scope())
+        if self._comparison is not None and await _is_finished(self._comparison):
+            self._comparison = None
+        header = self._copy.header
+        if self._comparison is not None or self._pending.scopes or header is None or not (was_connected or was_comparing):
+            return
+        if was_comparing or self._copy.current_at is None or header.stamp is None:
+            self._stamp_due = float("-inf")
+        self._copy.mark_current(started)
+        settled = replace(header, repairs=ledger.repairs, discards=ledger.discards, has_all_configs=self._has_all(tables.CONFIGS))
+        if settled != header:
+            if header.discards != ledger.discards:
+                await self._copy.run(self._copy.file.discard_kept)
+            await self._copy.write_header(settled, self._keyring_to_encrypt(), self._random)
+            await self._copy.recount()
+
+    async def _announced_rows(self, announced: Collection[RowId], roles: Collection[str]) -> set[RowId]:
+        """Those that the copy follows."""
+        copy, rows = self._copy, set(announced)
+        for role in roles:
+            rows |= {each.row for each in await copy.run(copy.file.list_notes, tables.ROLE_MEMBERS, role, None, None)}
+        if unsure := {row for row in rows if not self._has_all(tables.SIGNED_TABLES[row.table])}:
+            rows -= unsure - (await copy.run(copy.file.read_notes, unsure)).keys()
+        return rows
+
+    async def _read_announced(self) -> None:
+        copy, pending = self._copy, self._pending
+        announced, roles, wanted = dict(pending.announced), dict(pending.announced_roles), set(pending.wanted)
+        changed = await self._announced_rows(announced, roles)
+        # The feed tells the copy of each change of a row that it follows. But it names no rows of a large change.
+        is_complete = self._comparison is None and not pending.scopes
+        known = await copy.run(copy.file.read_notes, wanted) if wanted and is_complete else {}
+        await self._read_rows(changed | (wanted - known.keys()) | (wanted & announced.keys()), changed)
+        for role in roles:
+            async for _ in self._read_unknown(Scope(tables.ROLE_MEMBERS, role)):
+                pass
+        pending.finish(announced, roles, wanted)
+
+    async def _set_announced_aside(self) -> None:
+        announced, roles = dict(self._pending.announced), dict(self._pending.announced_roles)
+        if rows := await self._announced_rows(announced, roles):
+            await self._copy.run(set_rows_aside, self._copy.file, rows)
+            await self._copy.recount()
+        if announced or roles:
+            self._pending.finish(announced, roles, ())
+            self._pending.compare_all()
+
+    async def _read_rows(self, rows: Collection[RowId], announced: Collection[RowId] = ()) -> None:
+        copy = self._copy
+        for table, remaining in group_by_table(rows):
+            while remaining:
+                accepts_older = copy.header is not None and copy.header.repairs != self._node.ledger.repairs
+                context = UpdateContext(RowSigner(self._node.rights), announced, accepts_older)
+                found = await self._executor(self._source.read_rows, table, remaining[:ROWS_PER_PAGE])
+                applied = await copy.run(apply_rows, copy.file, table, found, context)
+                del remaining[: len(found)]
+                if applied.changed and announced:  # the copy's time must not be before a change that it has
+                    self._stamp_due = float("-inf")
+                with self._pending.ignoring_changes():  # the caches have missed these changes too
+                    self._feed.invalidate([each for row in applied.changed if row not in announced and (each := change_of(row))])
+                self._pending.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
+                if applied.has_retired_secret:
+                    self._pending.request_check()
+                await self._read_rows(applied.wanted)
+        if rows:
+            await copy.recount()
+
+    async def _compare(self, scope: Scope) -> AsyncIterator[None]:
+        """Yields after each page. The two databases sort differently, so each one lists its own keys."""
+        copy, after = self._copy, None
+        while notes := await copy.run(copy.file.list_notes, *scope, after, ROWS_PER_PAGE):
+            found = await self._executor(self._source.read_fingerprints, scope.table, [each.row for each in notes])
+            await self._read_rows([each.row for each in notes if not each.is_settled or found.get(each.row) != each.fingerprint])
+            if len(notes) < ROWS_PER_PAGE:
+                break
+            after = notes[-1].row
+            yield
+        if self._has_all(scope.table):
+            async for _ in self._read_unknown(scope):
+                yield
+
+    async def _read_unknown(self, scope: Scope) -> AsyncIterator[None]:
+        """This includes deleted rows that exist again."""
+        copy, after = self._copy, None
+        while rows := await self._executor(self._source.list_keys, *scope, after, ROWS_PER_PAGE):
+            notes = await copy.run(copy.file.read_notes, rows)
+            await self._read_rows([row for row in rows if row not in notes or notes[row].fingerprint is None])
+            if len(rows) < ROWS_PER_PAGE:
+                break
+            after = rows[-1]
+            yield
+
+    async def _continue_check(self) -> bool:
+        if self._check is None and self._pending.needs_check and self._node.keyring is not None:
+            self._pending.begin_check()
+            self._check = self._check_all()
+        if self._check is not None and await _is_finished(self._check):
+            self._check = None
+        return self._check is not None
+
+    async def _check_all(self) -> AsyncIterator[None]:
+        """Drop the rows that were changed outside ssod, and re-encrypt the others, so that a prune takes nothing from the copy."""
+        copy, damaged = self._copy, 0
+        for table in COPIED_TABLES:
+            after = None
+            if unknown := await copy.run(copy.file.delete_rows_without_note, table):
+                damaged += unknown
+                self._pending.add_scopes(Scope(table))
+            while notes := await copy.run(copy.file.list_notes, table, "", after, ROWS_PER_PAGE):
+                rows, signer = [each.row for each in notes], RowSigner(self._node.rights)
+                checked = await copy.run(check_rows, copy.file, table, rows, signer, self._keyring_to_encrypt(), self._random)
+                after, damaged = rows[checked.rows - 1], damaged + checked.damaged
+                if checked.dropped:
+                    self._pending.add_scopes(Scope(table))
+                if checked.rows == len(rows) < ROWS_PER_PAGE:
+                    break
+                yield
+        await copy.recount()
+        if damaged:
+            self._warn(f"{damaged} rows of the local copy {copy.file.path} were changed outside ssod, and are read again")
+
+    async def _write_header_if_due(self) -> None:
+        copy, node = self._copy, self._node
+        if copy.header is None or copy.current_at is None or node.clock.monotonic() < self._stamp_due:
+            return
+        header, environment = copy.header, node.view.last_known
+        if environment is not None:
+            header = replace(header, canaries={key.hex(): canary for key, canary in environment.canaries.items()})
+        await copy.write_header(header, self._keyring_to_encrypt(), self._random)
+        self._stamp_due = node.clock.monotonic() + min(STAMP_INTERVAL, copy.max_age / 10)
+        if copy.header is not None and copy.header.stamp is not None:
+            await copy.run(lambda: shred_copies(copy.file.path.parent, except_for=copy.file.path))
+
+    async def flush(self) -> None:
+        """Call this before ssod stops."""
+        self._stamp_due = float("-inf")
+        with suppress(TimeoutError):
+            async with asyncio.timeout(FLUSH_TIMEOUT):
+                await self.step()

@@ -1,0 +1,72 @@
+"""Routes for other servers: a plain server borrows the keyring, and the master reads this server's copy after a restore."""
+
+from typing import cast
+
+import msgspec
+
+from ssod.api.handler import Request
+from ssod.api.requests import CopiedKeysBody, CopiedRowsBody, Empty
+from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
+from ssod.api.routing import RouteGroup, route
+from ssod.errors import AuditUnavailable, InvalidValue, NoKeyring, NotEnrolled
+from ssod.local_copy.lending import KeyringLender
+from ssod.local_copy.offers import CopyOffers
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.node.peer_auth import PeerAuthenticator
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows
+from ssod.schemas.peers import Keyring, PeerLedger
+
+
+class LocalCopyRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, lender: KeyringLender, offers: CopyOffers) -> None:
+        super().__init__(context)
+        self._lender = lender
+        self._offers = offers
+        self._peer_auth = PeerAuthenticator(context)
+
+    @route(
+        "POST",
+        "/v1/peer/keyring/borrow",
+        "Get the keyring from a standby, only to decrypt",
+        ENROLLED_SERVERS_ONLY,
+        body=Empty,
+        problems=(NoKeyring, AuditUnavailable),
+    )
+    async def borrow_keyring(self, request: Request) -> PeerLedger:
+        await self._peer_auth.authenticate(request)
+        request.decode_body(Empty)
+        await self._lender.merge_ledgers()
+        keyring = self._lender.lend(request.call, await self._peer_auth.authenticate(request))
+        # The keyring encodes itself, so that its secrets are never put into a struct.
+        return PeerLedger(self._node.ledger, cast("Keyring", msgspec.Raw(keyring.to_document())))
+
+    async def _require_standby(self, request: Request) -> None:
+        name = await self._peer_auth.authenticate(request)
+        if not self._node.view.enrolled[name].may_become_master:
+            raise NotEnrolled(f"{name} is not enrolled as a standby")
+
+    @route(
+        "POST",
+        "/v1/peer/copy/keys",
+        "List the rows in this server's local copy",
+        ENROLLED_SERVERS_ONLY,
+        body=CopiedKeysBody,
+        problems=(InvalidValue,),
+    )
+    async def list_copied_keys(self, request: Request) -> CopiedKeys:
+        await self._require_standby(request)
+        body = request.decode_body(CopiedKeysBody)
+        return await self._offers.list_keys(body.table, body.after)
+
+    @route(
+        "POST",
+        "/v1/peer/copy/rows",
+        "Read encrypted rows of this server's local copy",
+        ENROLLED_SERVERS_ONLY,
+        body=CopiedRowsBody,
+        problems=(InvalidValue,),
+    )
+    async def read_copied_rows(self, request: Request) -> CopiedRows:
+        await self._require_standby(request)
+        body = request.decode_body(CopiedRowsBody)
+        return await self._offers.read_rows(body.table, body.keys)

@@ -1,0 +1,86 @@
+"""Real servers lose PostgreSQL, are killed, and start again. The database is then put back, and repaired from their copies."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from postgres import Postgres, running_postgres
+from servers import Fleet, Server
+from waiting import wait_for
+
+CONFIG = "/v1/applications/app/config"
+
+
+@pytest.fixture
+def own_postgres() -> Iterator[Postgres]:
+    with running_postgres() as running:
+        yield running
+
+
+def put(server: Server, name: str, password: str) -> None:
+    server.ok("PUT", f"{CONFIG}/{name}", {"properties": {"password": password}})
+
+
+def read(server: Server, name: str) -> Any:
+    return server.call("GET", f"{CONFIG}/{name}?reveal=true")[1]
+
+
+def copy_of(server: Server) -> Any:
+    return server.ok("GET", "/v1/status")["local_copy"]
+
+
+def ssoctl(server: Server, *arguments: str) -> str:
+    command = [sys.executable, "-m", "ssod.cli", "--socket", server.socket, *arguments]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+
+
+def test_servers_start_without_the_database_and_bring_back_what_it_has_lost(
+    fleet: Callable[..., Fleet], own_postgres: Postgres, tmp_path: Path
+) -> None:
+    url = own_postgres.url()
+    database = url.partition("@/")[2].partition("?")[0]
+    m1, m2, s1 = fleet("m1", "m2", "s1", url=url).servers
+    put(m1, "db", "old")
+    own_postgres.dump(database, tmp_path / "dump")
+    assert read(s1, "db")["properties"] == {"password": "old"}
+    put(m1, "db", "new")
+    put(m1, "made", "later")
+    m1.ok("PUT", "/v1/applications/app/unit-credentials/app.service/password", {"config": "made", "field": "password"})
+    for server in (m1, m2, s1):
+        wait_for(lambda server=server: copy_of(server)["works"] and copy_of(server)["configurations"] == 2, "the copy is current")
+    assert "starts, and serves 2 configurations" in ssoctl(s1, "status")
+
+    for server in (m1, m2, s1):
+        server.stop(signal.SIGKILL)
+    own_postgres.stop()
+    for server in (s1, m2):
+        server.start()
+    for server in (m2, s1):
+        answer = wait_for(lambda server=server: (found := read(server, "db")).get("cached_at") and found, f"{server.name} serves")
+        assert answer["properties"] == {"password": "new"}
+        assert server.call("PUT", f"{CONFIG}/db", {"properties": {"password": "offline"}})[0] == 503
+        assert "serving the copy of" in ssoctl(server, "status")
+    assert (s1.status()["keyring_borrowed"], s1.status()["can_encrypt"], s1.sealed.exists()) == (True, False, False)
+
+    for server in (m2, s1):
+        server.send(signal.SIGSTOP)
+    own_postgres.start()
+    own_postgres.put_back(database, tmp_path / "dump")
+    for server in (m2, s1):
+        server.send(signal.SIGCONT)
+    m1.remove_local_copy()
+    m1.start()
+    wait_for(lambda: m1.status()["can_encrypt"] and copy_of(m2)["newer_rows"] == 3, "the standby has noticed the loss")
+    assert "--newer-rows restore" in ssoctl(m2, "check-health")
+    printed = ssoctl(m1, "database", "repair", "--newer-rows", "restore")
+    assert [line for line in printed.splitlines() if "newer" in line] == [
+        f"wrote back the newer {each}" for each in ("configuration app/db", "configuration app/made", "grant app.service/password")
+    ]
+    assert [read(m1, name)["properties"]["password"] for name in ("db", "made")] == ["new", "later"]
+    wait_for(lambda: s1.status()["can_encrypt"] and not copy_of(m2)["newer_rows"], "all is as before")
