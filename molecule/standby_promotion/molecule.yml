@@ -3,6 +3,7 @@
 # as an ordinary user, who has a different sudo password on each host and is the SSO operator.
 platforms:
   - {name: db1, release: trixie, priority: true, layers: [postgresql], groups: [sso_database], user: admin, password: "€ of db1"}
+  - {name: db2, release: trixie, layers: [postgresql], groups: [spare], user: admin}
   - {name: m1, release: trixie, layers: [ssod], priority: true, groups: [sso_servers, sso_master], user: admin, password: "€ of m1"}
   - {name: m2, release: trixie, layers: [ssod], priority: true, groups: [sso_servers, sso_standbys], user: admin, password: "€ of m2"}
   - {name: s1, release: trixie, layers: [ssod], priority: true, groups: [sso_servers], user: admin, password: "€ of s1"}

@@ -41,6 +41,10 @@ DOCUMENTATION:
       description: The C(sso_replace_database).
       type: bool
       default: false
+    newer_rows:
+      description: The C(sso_newer_rows).
+      type: str
+      default: auto
 
 EXAMPLES: |
   - name: Show the result
@@ -54,6 +58,7 @@ RETURN:
       - C(server) fills the database, and C(is_master) says whether it is the master now.
       - C(note) is what an interrupted run has recorded, if that run has filled the database. Otherwise, it is empty.
       - C(request) has the arguments of this run, for a new note.
+      - C(newer_rows) says what to do with the newer rows of the local copies. It is V(restore), V(keep) or V(discard).
       - C(snapshot_hosts) look for snapshots. C(saved_places) is what the servers remember of the places.
       - C(ledger_hosts) have the ledgers to read.
       - C(environments) has the C(key_ids) that each environment of the ledgers requires, and the C(min_epoch) of its restored database.

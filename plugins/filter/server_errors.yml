@@ -58,6 +58,9 @@ DOCUMENTATION:
     cache_max_age:
       description: The C(sso_sealed_cache_max_age).
       type: str
+    offline_max_age:
+      description: The C(sso_offline_max_age).
+      type: str
     database_host:
       description: The address at which the server reaches PostgreSQL.
       type: str

@@ -119,6 +119,13 @@ snapshots:
   returned: success
   type: dict
   version_added: 0.2.0
+local_copy:
+  description:
+    - Whether the server would start and serve without the database (C(works)), and if not, why (C(problem)).
+    - V(none) if it keeps no local copy.
+  returned: success
+  type: dict
+  version_added: 0.3.0
 rights:
   description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
   returned: success

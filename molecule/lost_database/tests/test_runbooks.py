@@ -21,8 +21,11 @@ from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 START_JOB = "systemd-run --quiet --wait --pipe --collect --unit=job --property=LoadCredential=password:/run/ssod/credentials.sock systemd-creds cat password"
-# The audit log and the journal record the questions of the playbook, and ssod writes its clock file every minute.
-LIST_FILES = "find /etc /opt /var/lib/ssod /var/backups /var/cache/holdfast* -type f ! -name 'audit*' ! -name clock.json -printf '%p %T@ %s\\n' 2>&- | sort"
+# The audit log and the journal record the questions of the playbook, and ssod writes its clock file and its local copy every minute.
+LIST_FILES = (
+    "find /etc /opt /var/lib/ssod /var/backups /var/cache/holdfast* -type f ! -name 'audit*' ! -name clock.json ! -name 'local-copy-*'"
+    " -printf '%p %T@ %s\\n' 2>&- | sort"
+)
 
 
 class Loss(NamedTuple):

@@ -97,7 +97,9 @@ def dump_needs_adoption(dump: str, sha256: str, has_signatures: bool) -> bool:
 
 
 def _has_keyring(info: ServerInfo) -> bool:
-    return bool((info.get("server") or {}).get("key_id"))
+    """A borrowed keyring does not count, because it cannot sign."""
+    server = info.get("server") or {}
+    return bool(server.get("key_id")) and not server.get("keyring_borrowed")
 
 
 def _has_checked(info: ServerInfo) -> bool:

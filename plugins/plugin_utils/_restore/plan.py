@@ -16,6 +16,7 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshot_source import local_file
 
 Fields = t.Mapping[str, t.Any]
 
@@ -38,6 +39,7 @@ class Restore:
     snapshot: str = ""
     dump: str = ""
     replace: bool = False
+    newer_rows: str = "auto"
 
     def hosts(self, *groups: str) -> list[str]:
         return list(dict.fromkeys(name for group in groups for name in self.groups.get(group, ())))
@@ -100,6 +102,7 @@ def plan_restore(restore: Restore) -> dict[str, t.Any]:
         "is_master": _is_master(restore.servers[server]),
         "note": note,
         "request": restore.request,
+        "newer_rows": _choose_newer_rows(restore.newer_rows, note.get("request", restore.request)),
         "snapshot_hosts": [name for name in restore.candidates if name == server or name in restore.survivors],
         "ledger_hosts": list({ledgers[name]["sha256"]: name for name in reversed(ranked)}.values())[::-1][:MAX_LEDGERS],
         "environments": _describe_environments(ledgers.values(), restore.database.get("epoch", 0)),
@@ -107,6 +110,13 @@ def plan_restore(restore: Restore) -> dict[str, t.Any]:
         "silent_members": restore.silent_members,
         "saved_places": [place for state in restore.servers.values() for place in (state.get("snapshots") or {}).get("places", ()) if place["snapshot"]],
     }
+
+
+def _choose_newer_rows(choice: str, request: Fields) -> str:
+    """Whoever names a snapshot or a dump may want its older state. A place stands for its newest snapshot."""
+    if choice != "auto":
+        return choice
+    return "keep" if request["dump"] or request["snapshot"].endswith(".snapshot") or local_file(request["snapshot"]) else "restore"
 
 
 def _describe_environments(ledgers: t.Iterable[Fields], present_epoch: int) -> dict[str, Fields]:

@@ -16,6 +16,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups
 
 MIN_PYTHON = (3, 11)
+MAX_OFFLINE_SECONDS = 3650 * 86400
 MAX_CACHE_SECONDS = 90 * 86400
 _SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
 _DURATION = re.compile(r"([0-9]+)([smhd]?)")
@@ -47,6 +48,7 @@ class ServerSettings:
     token_label: str | None = None
     cache_max_age: str | int = 0
     rclone_config: str = ""
+    offline_max_age: str | int = 0
 
     @property
     def servers(self) -> t.Sequence[str]:
@@ -141,6 +143,8 @@ def _feature_errors(settings: ServerSettings) -> t.Iterator[str]:
         yield "sso_sealing_provider is pkcs11: name the token's library in sso_sealing_token_module, and its label in sso_sealing_token_label"
     if not _DURATION.fullmatch(str(settings.cache_max_age)) or duration_seconds(settings.cache_max_age) > MAX_CACHE_SECONDS:
         yield f"sso_sealed_cache_max_age is {settings.cache_max_age}: write 0 or a time of up to 90 days, such as 8h or 2d"
+    if not _DURATION.fullmatch(str(settings.offline_max_age)) or duration_seconds(settings.offline_max_age) > MAX_OFFLINE_SECONDS:
+        yield f"sso_offline_max_age is {settings.offline_max_age}: write 0 or a time of up to 3650 days, such as 12h or 30d"
     if settings.rclone_config and not os.path.isfile(settings.rclone_config):
         yield (
             f"sso_snapshot_places names a remote of rclone, but {settings.rclone_config} is not on this control node: write it with"

@@ -14,4 +14,5 @@ sso_drill_sample: 100
 sso_snapshot: ""
 sso_operator: root
 sso_recover_principals: {}
+sso_newer_rows: auto
 sso_replace_database: false

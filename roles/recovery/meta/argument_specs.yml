@@ -116,6 +116,13 @@ argument_specs:
       sso_snapshot: *snapshot
       sso_recover_dump: *dump
       sso_recover_secret: *secret
+      sso_newer_rows:
+        description:
+          - What to do with the configurations and rights that the servers' local copies have and the restored data lacks. V(auto) restores
+            them, unless you name a snapshot or a dump. It then keeps them until you decide.
+        type: str
+        choices: [auto, restore, keep, discard]
+        default: auto
       sso_replace_database:
         description: Whether to replace a database that has data. That data is first saved in C(replaced) in O(sso_environment_backup_dir).
         type: bool

@@ -12,7 +12,7 @@
     _sso_restore: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info'))) | holdfast.sso._restore_plan(
            groups=groups, now=now().timestamp(), topology=sso_topology, engine=sso_database_engine, snapshot=sso_snapshot,
-           dump=_sso_restore_dump, replace=sso_replace_database | bool) }}
+           dump=_sso_restore_dump, replace=sso_replace_database | bool, newer_rows=sso_newer_rows) }}
   run_once: true
 
 - name: Refuse a restore that cannot work, and list every reason

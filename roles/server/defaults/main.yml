@@ -33,6 +33,7 @@ sso_sealing_token_key: "holdfast {{ inventory_hostname }}"
 sso_sealing_token_groups: []
 sso_sealing_token_paths: []
 sso_sealed_cache_max_age: "0"
+sso_offline_max_age: 30d
 sso_refresh_interval: 60
 sso_encrypt_while_detached: refuse
 sso_administrators: ["group:sso-admins"]

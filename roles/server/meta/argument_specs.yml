@@ -173,6 +173,12 @@ argument_specs:
             lost, it can decrypt for this time after the master's last answer, such as C(8h). With V(0), it keeps no keyring on its disk.
         type: str
         default: "0"
+      sso_offline_max_age:
+        description:
+          - How long a server with PostgreSQL serves from its local copy after its last contact with the database, such as C(12h). With V(0),
+            it keeps no copy, and standbys lend no keyring to plain servers.
+        type: str
+        default: 30d
       sso_refresh_interval:
         description: Seconds between two refreshes of the keyring from the master.
         type: int

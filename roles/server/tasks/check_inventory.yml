@@ -10,7 +10,7 @@
            engine=sso_database_engine, database_host=_sso_database_host, database_url=sso_database_url | default(''),
            database_ansible_host=hostvars[groups['sso_database'] | default([]) | first | default(inventory_hostname)].ansible_host | default(''),
            page_listen=sso_page_listen, local_api_listen=sso_local_api_listen, cache_max_age=sso_sealed_cache_max_age,
-           sealing_provider=sso_sealing_provider, token_module=sso_sealing_token_module | default(''),
+           offline_max_age=sso_offline_max_age, sealing_provider=sso_sealing_provider, token_module=sso_sealing_token_module | default(''),
            token_label=sso_sealing_token_label | default(''), rclone_config=_sso_rclone_source if _sso_needs_rclone else '')
          if _sso_is_server and 'user' in _sso_found_host.platform else [] }}
 

@@ -40,6 +40,11 @@
         {{ [_sso_state ~ '/keyring.sealed', _sso_sealing_file, _sso_sealing_pin, _sso_etc ~ '/tls/server.key', _sso_rclone_config, _sso_snapshot_key]
            + _sso_sealing_keys }}
 
+    - name: Overwrite the local copy
+      ansible.builtin.command:
+        argv: [find, "{{ _sso_state }}", -maxdepth, "1", -name, "local-copy-*", -exec, shred, --remove, "{}", +]
+        removes: "{{ _sso_state }}/local-copy-*"
+
     - name: Overwrite the files of rclone
       ansible.builtin.command:
         argv: [find, "{{ _sso_rclone_directory }}", -type, f, -exec, shred, --remove, "{}", +]

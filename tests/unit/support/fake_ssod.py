@@ -199,6 +199,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "takeovers": None,
             "rollback": None,
             "snapshots": None,
+            "local_copy": None,
             "rights": {"checked": True, "ever_checked": True, "rejected": len(self.state["unsigned"]), "sentence": None},
         }
 
@@ -225,6 +226,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "unfit": [],
             "can_encrypt": self.state["backup"] is not None,
             "can_decrypt": bool(self.state["held"]),
+            "keyring_borrowed": False,
             "audit_problem": "",
             "memory_problem": "",
             "certificate_expires_at": "2027-11-23T12:00:00Z",

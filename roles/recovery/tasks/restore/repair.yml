@@ -1,9 +1,24 @@
 ---
-- name: Write back the rotations, revocations and withdrawn rights that the servers remember
+- name: Ask the master for its version
+  holdfast.sso.server_info:
+    caller: "{{ _sso_restored_operator }}"
+  delegate_to: "{{ _sso_restored_master }}"
+  run_once: true
+  register: __sso_repairing
+
+- name: Write back the rotations, revocations, withdrawals and newer rows that the servers have
   ansible.builtin.command:
-    argv: [runuser, -u, "{{ _sso_restored_operator }}", --, "{{ _sso_ssoctl }}", database, repair, --json]
+    argv: "{{ ['runuser', '-u', _sso_restored_operator, '--', _sso_ssoctl, 'database', 'repair', '--json'] + _sso_options }}"
     chdir: /
+  vars:
+    # Release 0.2.0 lacks the option. The playbook upgrades such a master, and then repairs again.
+    _sso_options: "{{ [] if __sso_repairing.server.version is match('0[.]2[.]') else ['--newer-rows', _sso_restore.newer_rows] }}"
   delegate_to: "{{ _sso_restored_master }}"
   run_once: true
   register: __sso_written_back
   changed_when: __sso_written_back.rc == 0 and (__sso_written_back.stdout | from_json).changed
+
+- name: Record the result for the report
+  ansible.builtin.set_fact:
+    _sso_repairs: "{{ _sso_repairs | default([]) + [__sso_written_back.stdout | from_json] }}"
+  run_once: true

@@ -97,3 +97,23 @@ def test_old_note_counts_only_while_the_environment_does_not_work(works: bool, i
 def test_only_backups_with_a_missing_secret_are_restored() -> None:
     backups = [{"key_ids": list(each)} for each in ("a", "ab", "b", "bc", "d")]
     assert choose_backups(backups, needed=list("abc"), held=["a"]) == [backups[1], backups[3]]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "choice"),
+    [
+        ({}, "restore"),
+        ({"snapshot": "offsite:bucket"}, "restore"),
+        ({"snapshot": "offsite:bucket/a.snapshot"}, "keep"),
+        ({"snapshot": __file__}, "keep"),
+        ({"dump": __file__}, "keep"),
+        ({"snapshot": "a.snapshot", "newer_rows": "discard"}, "discard"),
+    ],
+)
+def test_newer_rows_are_restored_unless_the_user_names_an_older_state(arguments: Fields, choice: str) -> None:
+    assert plan({"m1": server("keyring")}, **arguments)["newer_rows"] == choice
+
+
+def test_run_that_completes_the_restore_of_a_named_snapshot_keeps_the_newer_rows_too() -> None:
+    note = NOTE | {"request": {"snapshot": "a.snapshot", "dump": "", "replace": False}}
+    assert plan({"m1": server("keyring", database=RESTORED, note=note)})["newer_rows"] == "keep"
