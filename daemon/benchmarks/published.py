@@ -22,7 +22,7 @@ def published(text: str) -> dict[Row, float]:
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         if not line.startswith("|"):
             columns = []
-        elif "ratio" in cells and "unit" in cells:
+        elif {"measured", "unit", "compared with", "ratio"} <= set(cells):
             columns = cells
         elif columns and len(cells) == len(columns):
             row = dict(zip(columns, cells, strict=True))

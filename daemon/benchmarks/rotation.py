@@ -16,6 +16,7 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).parent
@@ -29,6 +30,7 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import IDENTITY, OWN_GROUP, Server, adopt_rights, make_ready  # noqa: E402
 
+from ssod.core.crypto.keyring import Keyring  # noqa: E402
 from ssod.core.crypto.places import credential_place  # noqa: E402
 from ssod.core.crypto.secretbytes import SecretBytes  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
@@ -40,12 +42,16 @@ READ_EVERY = 0.005
 CONFIGS = 100
 
 
-def fill(server: Server, url: str, count: int) -> None:
-    """Store `count` credentials, encrypted in the same way as ssod does it."""
+def read_sealed_keyring(server: Server) -> Keyring:
     key = SecretBytes((server.root / "sealing.key").read_bytes())
     kept = SealedCopy(server.sealed, [InMemorySealingKey(FILE, key, os.urandom)]).read()
     assert kept is not None
-    keyring = kept.keyring
+    return kept.keyring
+
+
+def fill(server: Server, url: str, count: int) -> None:
+    """Store `count` credentials, encrypted in the same way as ssod does it."""
+    keyring = read_sealed_keyring(server)
     with psycopg.connect(url.replace("+psycopg", "")) as connection, connection.cursor() as cursor:
         cursor.execute(
             "INSERT INTO mapping SELECT 'people', 'user:u' || n, 'account' || n, 'account' || n, 0, false, false, 1, now() "
@@ -93,7 +99,7 @@ class Reader:
         self._connection = server.connection()
         self._stop = threading.Event()
         self.took: list[float] = []
-        self._thread = threading.Thread(target=self._run)
+        self._pool = ThreadPoolExecutor(1)
 
     def _run(self) -> None:
         number = 0
@@ -107,13 +113,14 @@ class Reader:
             number += 1
 
     def __enter__(self) -> Reader:
-        self._thread.start()
+        self._reading = self._pool.submit(self._run)
         return self
 
     def __exit__(self, *_: object) -> None:
         self._stop.set()
-        self._thread.join()
+        self._pool.shutdown()
         self._connection.close()
+        self._reading.result()  # a failed read fails the benchmark
 
     def p99_ms(self) -> float:
         return sorted(self.took)[len(self.took) * 99 // 100] * 1000
