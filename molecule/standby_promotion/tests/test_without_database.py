@@ -38,7 +38,7 @@ def _cut(env: Environment, probes: Probes) -> Iterator[None]:
         env.ssh(host, "cat >/etc/systemd/system/early.service && systemctl enable --quiet early && sync", stdin=UNIT.encode())
     for name in ("new", "early"):
         env.api("m1", "PUT", f"{CONFIGS}/{name}", {"properties": {"password": "last"}})
-    time.sleep(SECONDS_BEFORE_CUT)
+    time.sleep(SECONDS_BEFORE_CUT)  # the promise is about time: waiting for the copies would hide a slow sync
     with ThreadPoolExecutor(5) as pool:
         list(pool.map(lambda host: env.power("off", host), (*env.servers, "db1")))
     for host in env.servers:
