@@ -23,8 +23,8 @@ def check_a_standby_that_restarted(m2: Server, ciphertext: str) -> None:
     assert m2.status()["sealed_key_id"] == m2.status()["key_id"]
 
 
-def check_a_plain_server_that_restarted(s1: Server, ciphertext: str) -> None:
-    """The server stores nothing on its disk. So it has no keyring, and says so."""
+def check_a_plain_server_that_restarted_alone(s1: Server, ciphertext: str) -> None:
+    """The server stores no keyring on its disk, and no standby can lend it one. It says so."""
     assert not s1.sealed.exists()
     assert s1.status()["key_id"] is None
     body = {"application": "app", "context": "context", "ciphertext": ciphertext}
@@ -35,6 +35,14 @@ def check_a_plain_server_that_restarted(s1: Server, ciphertext: str) -> None:
     status, health = s1.call("GET", "/v1/health")
     assert status == 503
     assert "cannot encrypt or decrypt" in health["sentence"]
+
+
+def check_a_plain_server_that_borrows(s1: Server, ciphertext: str) -> None:
+    wait_for(lambda: s1.status()["can_decrypt"], "s1 has borrowed the keyring")
+    assert s1.decrypt(ciphertext) == b"value"
+    assert s1.refused("POST", "/v1/encrypt", EMPTY)["type"] == "master-lost"
+    assert s1.call("GET", "/v1/health")[0] == 200
+    assert not s1.sealed.exists()
 
 
 def test_promoted_standby_replaces_a_killed_master(fleet: Callable[..., Fleet]) -> None:
@@ -59,11 +67,11 @@ def test_promoted_standby_replaces_a_killed_master(fleet: Callable[..., Fleet]) 
 
     for server in (m2, s1):
         server.stop(signal.SIGKILL)
-        server.start(wait=False)
-    for server in (m2, s1):
-        server.wait_until_it_answers()
+    s1.start()
+    check_a_plain_server_that_restarted_alone(s1, ciphertext)
+    m2.start()
     check_a_standby_that_restarted(m2, ciphertext)
-    check_a_plain_server_that_restarted(s1, ciphertext)
+    check_a_plain_server_that_borrows(s1, ciphertext)
 
     answer = m2.ok("POST", "/v1/master/activate", {"expected_epoch": 1})
     assert (answer["changed"], answer["master"], answer["epoch"]) == (True, "m2", 2)
