@@ -156,6 +156,11 @@ def reported_rows(server: Server) -> dict[str, str]:
     return {line["subject"]: line["outcome"] for line in audit_lines(server, "reject row")}
 
 
+def wait_for_report(server: Server, row: str) -> str:
+    """The cause for a row that the server still uses. Only its next check reports such a row."""
+    return wait_for(lambda: reported_rows(server).get(row), f"{server.name} reports {row}")
+
+
 @contextmanager
 def sql(url: str) -> Iterator[Sql]:
     engine = create_engine(url, poolclass=NullPool, connect_args={"timeout": LIMIT} if url.startswith(SQLITE) else {})

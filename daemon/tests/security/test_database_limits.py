@@ -11,7 +11,7 @@ from pathlib import Path
 import data_edits
 import pyrage
 import pytest
-from edited_database import PASSWORD, Scene, reported_rows, rotate, running_scene, sql
+from edited_database import PASSWORD, Scene, reported_rows, rotate, running_scene, sql, wait_for_report
 from environment_edits import Revoked
 from pki import Authority
 from postgres import Postgres
@@ -135,7 +135,7 @@ def test_older_settings_come_back_and_are_reported(scene: Scene) -> None:
     with scene.editing() as database:
         database.put_back(old)
     shown = scene.m1.ok("GET", app.path)
-    assert (shown["enabled"], shown["flags"]["ticket_timeout"], reported_rows(scene.m1)[app.row]) == (True, 3600, "outdated")
+    assert (shown["enabled"], shown["flags"]["ticket_timeout"], wait_for_report(scene.m1, app.row)) == (True, 3600, "outdated")
 
 
 def test_older_values_and_mappings_are_accepted_after_a_restart(scene: Scene) -> None:
@@ -176,7 +176,7 @@ def test_false_revocation_locks_a_program_out_and_is_reported(scene: Scene) -> N
     with scene.editing() as database:
         database.update("certificate", program.key, revoked_at="2026-01-01 00:00:00.000000")
     assert scene.call(scene.m1, program.name, "GET", "/v1/status")[0] == 403
-    assert f"certificate {program.key['key']}/1" in reported_rows(scene.m1)
+    assert wait_for_report(scene.m1, f"certificate {program.key['key']}/1") == "unsigned"
 
 
 @pytest.mark.slow

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from databases import create_schema
+from db_connect import connect_with_long_timeouts
 from keys import counting_random
 from sqlalchemy import Connection, Engine
 from waiting import LIMIT
@@ -44,7 +45,6 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, ServerHaState
 from ssod.daemon.wiring import Services
 from ssod.db.database import Database
-from ssod.db.engine import create_database_engine
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
@@ -301,7 +301,7 @@ class Host(Services):
         self.mandate = FakeMandate()
         self.certificate_problem: str | None = None
         self.host_checks: list[Callable[[], str | None]] = [lambda: self.certificate_problem]
-        self.database = SwitchedDatabase(create_database_engine(world.url), instance)
+        self.database = SwitchedDatabase(connect_with_long_timeouts(world.url), instance)
         self.sealed = world.sealed_copy(name)
         self.executor = BlockingExecutor()
         state = ServerHaState(name, 60, since=world.clock.now())
