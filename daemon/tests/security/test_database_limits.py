@@ -96,6 +96,9 @@ def test_server_answers_from_its_cache_until_a_change_is_announced(notified_scen
     app = App(scene, users=[MALLORY])
     scene.settle()
     scene.show_everywhere(app.reveals())
+    # A row leaves the cache once more when the local copy gets it. The other configuration is that of `settle`.
+    wait_for(lambda: scene.s1.ok("GET", "/v1/status")["local_copy"]["configurations"] == 2, "the copy of s1 has the configuration")
+    assert app.reveals()(scene.s1)
     with sql(scene.fleet.url) as database:
         database.delete("config_value", application=app.name)
     assert app.reveals()(scene.s1)
