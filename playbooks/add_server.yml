@@ -51,8 +51,8 @@
     - name: Reset a host that was removed before
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: wipe
-      when: (__sso_info.server | default({})).sentence | default('') is match('REMOVED')
+        tasks_from: membership/wipe
+      when: __sso_info.server.removed | default(false)
   roles:
     - role: holdfast.sso.server
 
@@ -66,4 +66,4 @@
     - name: Check that the server holds the master secret
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: added
+        tasks_from: membership/added

@@ -35,7 +35,7 @@
     - name: Continue without hosts that do not answer
       ansible.builtin.import_role:
         name: holdfast.sso.server
-        tasks_from: answering
+        tasks_from: state/answering
         public: false
 
     - name: Dump the SSO database

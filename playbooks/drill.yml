@@ -13,7 +13,7 @@
     - name: Continue without hosts that do not answer
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: answering
+        tasks_from: state/answering
 
     - name: Choose the first one that answers
       ansible.builtin.group_by:

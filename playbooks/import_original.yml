@@ -25,11 +25,11 @@
     - name: Find the servers that answer
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: ask_servers
+        tasks_from: state/ask_servers
         public: true
 
     - name: Import from Enterprise Single Sign-On
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: import_original
-      when: inventory_hostname == _sso_answering | first | default(ansible_play_hosts_all | first)
+      when: inventory_hostname == _sso_summary.answering | first | default(ansible_play_hosts_all | first)

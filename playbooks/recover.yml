@@ -52,7 +52,7 @@
     - name: Install ssod
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: install
+        tasks_from: install/main
       when: not ansible_check_mode
 
 - name: Recover the SSO database

@@ -19,7 +19,7 @@
     - name: Continue without hosts that do not answer
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: answering
+        tasks_from: state/answering
 
     - name: Remove the master from the cluster
       ansible.builtin.include_role:

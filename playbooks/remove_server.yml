@@ -52,13 +52,13 @@
     - name: Wipe the removed server
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: wipe
+        tasks_from: membership/wipe
       when: inventory_hostname == sso_removed_server
 
     - name: Report
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: removed
+        tasks_from: membership/removed
 
 - name: Rotate the master secret, because the removed server had it
   ansible.builtin.import_playbook: rotate_secret.yml

@@ -128,4 +128,4 @@
     - name: Report the hosts that were left out
       ansible.builtin.import_role:
         name: holdfast.sso.server
-        tasks_from: report_unreachable
+        tasks_from: state/report_unreachable

@@ -25,6 +25,11 @@ DOCUMENTATION:
     has_signer:
       description: Whether a server may have the keyring. If not, no step looks for one.
       type: bool
+    order:
+      description: All steps, in their order. By default, the steps come as the plans name them.
+      type: list
+      elements: str
+      version_added: 0.3.0
 
 EXAMPLES: |
   - name: Show the steps

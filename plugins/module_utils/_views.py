@@ -38,7 +38,9 @@ def status_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module server_info returns for this answer to GET /v1/status."""
     servers = response["servers"]
     return {
-        **{name: response[name] for name in ("server", "database", "environment")},
+        # Up to release 0.2.0, only the sentence says that a server was removed.
+        "server": {"removed": response["server"]["sentence"].startswith("REMOVED"), **response["server"]},
+        **{name: response[name] for name in ("database", "environment")},
         # None means "not known". An empty list would mean that no server is enrolled.
         "servers": None if servers is None else [server_view(server) for server in servers],
         "rights": response.get("rights"),

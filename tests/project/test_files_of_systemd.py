@@ -54,7 +54,7 @@ def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command()
 
 
 def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_program_of_usr() -> None:
-    command = evaluate("recovery", "_sso_in_unit", _sso_opener_files=["share", "other share"], _sso_unit_properties=[])
+    command = evaluate("recovery", "_sso_in_unit", _sso_opener={"files": ["share", "other share"]}, _sso_unit_properties=[])
     assert [word.rpartition(":")[2] for word in command if OPENS_A_FILE.search(word)] == ["/run/holdfast-proof/opener-0", "/run/holdfast-proof/opener-1"]
     assert command[-1] == "/usr/bin/env"
 

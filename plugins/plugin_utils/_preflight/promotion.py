@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether promote_master.yml may start.
+"""Decides whether promote_master.yml may start, and what it must do.
 
 ssod decides whether a server is fit to be the master. This file adds what only the control node knows: the inventory, the cluster and the
 backups. To add a condition, see CONTRIBUTING.md.
@@ -16,6 +16,7 @@ import dataclasses
 import re
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
     Groups,
@@ -61,6 +62,24 @@ class PromotionPreflight:
         """Whether the host lacks the secret that the database names as current."""
         key_id = self.environment.get("current_key_id")
         return bool(key_id) and not self.is_already_master and key_id not in (self.server.get("held_key_ids") or ())
+
+
+def plan_promotion(promotion: PromotionPreflight) -> dict[str, t.Any]:
+    """What the run must do, according to the candidate's answer. The `epoch`, the `key_id` and the `old_master` are those from before."""
+    environment = promotion.environment
+    old_master = environment.get("master") or ""
+    is_other_server = old_master != promotion.host and old_master in promotion.groups.get("sso_servers", ())
+    return {
+        "answers": bool(promotion.server),
+        "epoch": environment.get("epoch"),
+        "key_id": environment.get("current_key_id") or "",
+        "old_master": old_master,
+        "old_master_acts": is_other_server and master_is_active(environment),
+        "is_done": promotion.is_already_master,
+        "needs_restore": promotion.needs_restore,
+        # The resource that the cluster must move. The master follows the database.
+        "resource": promotion.moved if promotion.topology == "database_cluster" else "sso-master-clone",
+    }
 
 
 def promotion_errors(promotion: PromotionPreflight) -> list[str]:

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides what a playbook may do with the servers: which to add or remove, which to send changes to, and in which order to restart them."""
+"""Decides what a playbook may do with the servers: which to add or remove, and which to send changes to."""
 
 from __future__ import annotations
 
@@ -100,36 +100,6 @@ def addition_errors(host: str, groups: Groups, looks: ServerInfos) -> list[str]:
     if info.get("unreachable"):
         errors.append(f"{host} cannot be reached: {info.get('msg') or 'no reason is known'}")
     return errors
-
-
-def restart_order(hosts: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], written: t.Sequence[str] = ()) -> list[str]:
-    """The servers that need a restart, in the order in which they get it."""
-    return sorted((name for name in hosts if _server_needs_restart(hostvars[name], written)), key=lambda name: (_server_restart_rank(hostvars[name]), name))
-
-
-def _server_needs_restart(variables: t.Mapping[str, t.Any], written: t.Sequence[str]) -> bool:
-    """Whether the server runs another version or configuration than the one on its disk. In check mode, the registered results in `written`
-    say whether a real run would change a file that needs a restart.
-    """
-    if "__sso_state" not in variables or variables.get("_sso_is_predicting"):
-        return False
-    host = variables["__sso_state"]["host"]  # from the module host_state
-    reasons = (
-        host["current"] != variables["_sso_installation"]["wheels"]["directory"],
-        host["unit"]["needs_daemon_reload"],
-        "start" in host["unit"]["stale"],
-        (variables.get("__sso_snapshot_directories") or {}).get("needs_restart"),
-        *((variables.get(name) or {}).get("changed") for name in written),
-    )
-    return bool(host["unit"]["is_active"]) and any(reasons)
-
-
-def _server_restart_rank(variables: t.Mapping[str, t.Any]) -> int:
-    """Standbys come first: if the new version fails, they still have the keyring on their disk. The master comes last, because the others need it."""
-    server = (variables.get("__sso_before") or {}).get("server") or {}
-    if (server.get("mastership") or "passive") != "passive":
-        return 2
-    return 0 if variables.get("_sso_keeps_copy") else 1
 
 
 def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str, t.Any]:

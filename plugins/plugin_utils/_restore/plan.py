@@ -29,7 +29,9 @@ MAX_LEDGERS = 10
 
 @dataclasses.dataclass(frozen=True)
 class Restore:
-    """The arguments of the filter _restore_plan. plugins/filter/_restore_plan.yml describes them."""
+    """`states` has the result of the module host_state for each host of the run. `now` is in seconds since 1970. The other fields are
+    sso_topology, sso_database_engine, sso_snapshot, sso_recover_dump, sso_replace_database and sso_newer_rows.
+    """
 
     states: t.Mapping[str, Fields]
     groups: Groups
@@ -88,7 +90,18 @@ class Restore:
 
 
 def plan_restore(restore: Restore) -> dict[str, t.Any]:
-    """plugins/filter/_restore_plan.yml describes the result."""
+    """Decide whether the run may start, which server fills the database, and what an interrupted run has left to do.
+
+    errors            the reasons against the run. If there is one, the other members are missing
+    server            fills the database. `is_master` says whether it is the master now
+    note              what an interrupted run has recorded, if that run has filled the database. `request` is for a new note
+    newer_rows        what to do with the newer rows of the local copies: restore, keep or discard
+    snapshot_hosts    look for snapshots. `saved_places` is what the servers remember of the places
+    ledger_hosts      have the ledgers to read
+    environments      the `key_ids` that each environment of the ledgers requires, and the `min_epoch` of its restored database
+    sets_up_database  whether PostgreSQL must be set up
+    silent_members    the hosts of a cluster that do not answer
+    """
     if errors := [*_argument_errors(restore), *_host_errors(restore)] or list(_database_errors(restore)):
         return {"errors": errors}
     server, note = restore.continued or (min(restore.candidates, key=lambda name: _rank(restore.servers[name])), {})

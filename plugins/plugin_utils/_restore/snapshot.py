@@ -35,7 +35,11 @@ def snapshot_sources(places: t.Sequence[str], wanted: str, reads_remotes: bool) 
 
 
 def choose_snapshot(found: t.Mapping[str, Fields], wanted: str, plan: Fields) -> dict[str, t.Any]:
-    """plugins/filter/_snapshot_to_restore.yml describes the arguments and the result."""
+    """Choose the newest snapshot of all hosts and places, or the `wanted` one. This never chooses an older one by itself.
+
+    `found` has the answer of `ssoctl snapshot find` for each host, and `plan` is that of the restore. If the result has `errors`, its other
+    members are missing. `copies` are the files to try. `previous` names the snapshot before this one. `warnings` name unreadable places.
+    """
     if file := local_file(wanted):
         return {"errors": [], "warnings": [], "previous": "", "copies": [{"host": plan["server"], "path": str(file), "label": str(file)}]}
     unread = [f"{_label(host, each['source'])} cannot be read: {each['error']}" for host, answer in found.items() for each in answer["errors"]]

@@ -6,7 +6,9 @@
 
 """Decides which task files of the role server have work on a host. It compares what the module host_state has found with what is wanted.
 
-A step is the name of a task file. It depends on what is on the host, not on what this run has changed, so an interrupted run is completed.
+A step is the name of a task file. tasks/main.yml and tasks/install/main.yml of the role list the steps in their order.
+
+A step depends on what is on the host, not on what this run has changed, so an interrupted run is completed.
 """
 
 from __future__ import annotations
@@ -21,18 +23,14 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights imp
 HostState = t.Mapping[str, t.Any]  # the result of the module host_state
 Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`
 
-STEP_ORDER = (
-    *("firewall", "packages", "selinux"),
-    *("identity", "directories", "venv", "keys", "sealing/create_key", "sealing/token", "snapshots", "configure"),
-    *("check_version", "migrate", "refuse_migration", "switch", "start", "restart/outdated"),
-    *("find_signer", "rights/first_start", "enrol_elsewhere", "enrol", "prune", "sealing/remove_old_key", "check_mode"),
-)
 # These have tasks that run once, on the first host. So if one host needs such a step, all hosts take it.
-SHARED_STEPS = {"firewall", "keys", "migrate", "refuse_migration", "restart/outdated", "find_signer"}
+SHARED_STEPS = {"install/firewall", "configure/server_keys", "version/migrate", "version/refuse_migration", "run/restart", "enrol/find_signer"}
 # These do nothing if no server can be asked, as in a new environment.
-SIGNER_STEPS = {"find_signer", "rights/first_start", "enrol_elsewhere"}
+SIGNER_STEPS = {"enrol/find_signer", "rights/first_start", "enrol/elsewhere"}
 # These only write files. They need no SSO database, and leave a running ssod alone.
-FILE_STEPS = {"keys", "sealing/create_key", "sealing/token", "snapshots", "configure"}
+FILE_STEPS = {"configure/server_keys", "sealing/create_key", "sealing/token", "configure/snapshots", "configure/files"}
+# The temporary ssod of a recovery needs only these.
+SCRATCH_STEPS = {"install/packages", "install/venv", "version/switch"}
 
 
 def platform_name(platform: t.Mapping[str, t.Any]) -> str:
@@ -64,27 +62,27 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
     wheels = wanted.wheelhouses[platform_name(platform)]
     is_installed = host["builds"].get(wheels["directory"]) == wheels["sha256"]
     # All servers refuse a removed server until it has a new key. Check mode makes no key.
-    was_removed = (wanted.state.get("server") or {}).get("sentence", "").startswith("REMOVED")
+    was_removed = (wanted.state.get("server") or {}).get("removed", False)
     is_new = host["rights_check"] == "new"
     is_predicting = wanted.check_mode and (not is_installed or is_new or was_removed)
     directories = [each for each in wanted.directories if not _has_permissions(host, each)]
     if wanted.check_mode and wanted.user not in host["accounts"]:
         directories = [each for each in directories if each["owner"] != wanted.user]  # Ansible would warn of the missing user
     steps = {
-        "firewall": wanted.manages_firewall,
-        "packages": platform["os"]["python_packages"] and platform["python"] not in platform["pythons"],
-        "selinux": wanted.manages_selinux and platform["has_selinux"],
-        "identity": wanted.user not in host["accounts"] or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
-        "directories": directories,
-        "venv": not is_installed,
+        "install/firewall": wanted.manages_firewall,
+        "install/packages": platform["os"]["python_packages"] and platform["python"] not in platform["pythons"],
+        "install/selinux": wanted.manages_selinux and platform["has_selinux"],
+        "install/user": wanted.user not in host["accounts"] or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
+        "install/directories": directories,
+        "install/venv": not is_installed,
         # No ssod runs yet that this could disturb, and the role pki needs the Python of this version.
-        "switch": not host["current"],
-        "find_signer": is_new,
+        "version/switch": not host["current"],
+        "enrol/find_signer": is_new,
         "rights/first_start": is_new,
-        "check_mode": is_predicting,
+        "install/predict": is_predicting,
     }
     return {
-        "steps": [name for name, is_due in steps.items() if is_due and (name in ("packages", "venv", "switch") or not wanted.is_scratch)],
+        "steps": [name for name, is_due in steps.items() if is_due and (name in SCRATCH_STEPS or not wanted.is_scratch)],
         "directories": directories,
         "wheels": wheels,
         "version_before": re.sub(r"-py[0-9.]+$", "", host["current"]),
@@ -123,47 +121,59 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
     preparation = {
         "sealing/create_key": wanted.sealing_provider == "systemd-creds" and not host["files"].keys() >= set(wanted.sealing_files),
         "sealing/token": wanted.sealing_provider == "pkcs11",
-        "snapshots": wanted.has_snapshot_work,
+        "configure/snapshots": wanted.has_snapshot_work,
     }
-    is_changed = changes_unit or not is_current or not wanted.keeps_certificate or "venv" in wanted.installation["steps"]
+    is_changed = changes_unit or not is_current or not wanted.keeps_certificate or "install/venv" in wanted.installation["steps"]
     may_be_outdated = is_changed or any(preparation.values()) or unit["needs_daemon_reload"] or bool(unit["stale"])
     enrols = wanted.enrolment is not None
     needs_signer = enrols and not can_sign(wanted.state)
     steps = {
         **preparation,
-        "keys": wanted.lists_keys,
-        "configure": files,
-        "check_version": not is_current,
+        "configure/server_keys": wanted.lists_keys,
+        "configure/files": files,
+        "version/check": not is_current,
         # A new configuration may name another database, and somebody may have restored one with an older schema.
-        "migrate": may_be_outdated or wanted.is_added or not wanted.state.get("database", {}).get("schema_fits"),
-        "refuse_migration": wanted.is_added,
-        "switch": not unit["is_active"] and not is_current,
-        "start": not (unit["is_active"] and unit["is_enabled"]),
+        "version/migrate": may_be_outdated or wanted.is_added or not wanted.state.get("database", {}).get("schema_fits"),
+        "version/refuse_migration": wanted.is_added,
+        "version/switch": not unit["is_active"] and not is_current,
+        "run/start": not (unit["is_active"] and unit["is_enabled"]),
         # systemd restarts a failed ssod as soon as a step repairs the cause, perhaps before the other steps.
-        "restart/outdated": may_be_outdated and (unit["is_active"] or not wanted.installation["is_new"]),
-        "find_signer": needs_signer,
-        "enrol_elsewhere": needs_signer,
-        "enrol": enrols and (may_be_outdated or not _is_enrolled(wanted.state, wanted.enrolment or {})),
+        "run/restart": may_be_outdated and (unit["is_active"] or not wanted.installation["is_new"]),
+        "enrol/find_signer": needs_signer,
+        "enrol/elsewhere": needs_signer,
+        "enrol/here": enrols and (may_be_outdated or not _is_enrolled(wanted.state, wanted.enrolment or {})),
         # The previous version stays.
-        "prune": len(host["builds"].keys() - {wanted.installation["wheels"]["directory"]}) > 1,
+        "version/prune": len(host["builds"].keys() - {wanted.installation["wheels"]["directory"]}) > 1,
         "sealing/remove_old_key": wanted.old_sealing_files and not wanted.check_mode,
     }
     due = [name for name, is_due in steps.items() if is_due and (name in FILE_STEPS or not wanted.only_files)]
     return {"steps": due, "files": files, "changed": changes_unit}
 
 
-def server_steps(names: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], variable: str, has_signer: bool = True) -> list[dict[str, t.Any]]:
+def server_steps(
+    names: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], variable: str, has_signer: bool = True, order: t.Sequence[str] = ()
+) -> list[dict[str, t.Any]]:
     """The steps of all hosts in one list, each with its `file` and its `hosts`. Each host has its plan in `variable`.
 
     Every host must include the same list. If the lists of a loop differ, Ansible runs the included files in another order.
     """
     plans = {name: list(hostvars[name].get(variable, {}).get("steps", ())) for name in names}
-    steps = []
-    for name in STEP_ORDER:
-        hosts = [host for host, plan in plans.items() if name in plan]
-        if hosts and (has_signer or name not in SIGNER_STEPS):
-            steps.append({"file": f"{name}.yml", "hosts": list(plans) if name in SHARED_STEPS else hosts})
-    return steps
+    due = list(dict.fromkeys(step for plan in plans.values() for step in plan if has_signer or step not in SIGNER_STEPS))
+    return [
+        {"file": f"{step}.yml", "hosts": [host for host, plan in plans.items() if step in plan or step in SHARED_STEPS]}
+        for step in sorted(due, key=(order or due).index)
+    ]
+
+
+def migration_command(*, home: str, user: str, config: str, is_staged: bool, states: t.Iterable[HostState], only_check: bool) -> list[str]:
+    """The command that migrates the SSO database to the version in `home`. It runs as `user`, who must own the file of an SQLite database.
+
+    `is_staged`: the version's configuration still has the suffix `.next`. `states` are those of all hosts, because the host that migrates
+    may be new, and know nothing of the environment.
+    """
+    command = ["runuser", "-u", user, "--", "sh", "-c", 'umask 077; exec "$@"', "sh", f"{home}/bin/ssoctl", "database", "migrate"]
+    has_environment = any("ledger" in state.get("host", {}).get("parts", ()) for state in states)
+    return [*command, "--config", config + ".next" * is_staged, *["--existing"] * has_environment, *["--check"] * only_check]
 
 
 def _outdated_files(wanted: Configuration) -> list[Wanted]:

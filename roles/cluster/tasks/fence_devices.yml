@@ -14,15 +14,14 @@
 
 - name: Refuse a member that cannot be powered off
   holdfast.sso.refuse:
-    reasons: "{{ _sso_faults }}"
+    reasons: "{{ _sso_devices.errors }}"
   run_once: true
-  vars:
-    _sso_faults: "{{ lookup('ansible.builtin.template', 'fence_faults.j2') | default('', true) | split('\n') | map('trim') | select | list }}"
+  vars: &devices
+    _sso_devices: "{{ '_cluster.refusals.judge_fence_devices' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
 
 - name: Name the parameters that fence agents ignore
   ansible.builtin.debug:
-    msg: "{{ _sso_ignored }}"
+    msg: "{{ _sso_devices.ignored }}"
+  vars: *devices
   run_once: true
-  when: _sso_ignored | length > 0
-  vars:
-    _sso_ignored: "{{ lookup('ansible.builtin.template', 'fence_ignored.j2') | default('', true) | split('\n') | select | unique | list }}"
+  when: _sso_devices.ignored | length > 0

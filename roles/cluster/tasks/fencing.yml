@@ -20,7 +20,7 @@
   changed_when: false
   failed_when: false  # the next task reports what is missing
   vars: &fencing
-    _sso_faults: "{{ lookup('ansible.builtin.template', 'fencing_faults.j2') | default('', true) | split('\n') | map('trim') | select | list }}"
+    _sso_faults: "{{ '_cluster.refusals.fencing_errors' | holdfast.sso._decide(name=inventory_hostname, members=_sso_members, output=__sso_fencing.stdout) }}"
   when: not ansible_check_mode
 
 - name: Refuse to continue without fencing

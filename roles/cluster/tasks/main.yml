@@ -1,15 +1,15 @@
 ---
-- name: Refuse what cannot work
+# plugins/plugin_utils/_cluster/refusals.py has the reasons for each refusal below.
+- name: Refuse groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Install Corosync, Pacemaker and the fence agents
+- name: Install Corosync, Pacemaker and the fence agents, and refuse an agent that no package has
   ansible.builtin.import_tasks: install.yml
 
 - name: Form the cluster
-  # Skip this in check mode on a clean host, where nothing is installed yet to compare with.
-  when: _sso_absent_programs | length == 0
+  when: _sso_absent_programs | length == 0  # check mode has installed nothing on a clean host
   block:
-    - name: Test how each member is powered off
+    - name: Refuse a member whose fence device does not answer
       ansible.builtin.import_tasks: fence_devices.yml
 
     - name: Give the members the key with which they authenticate each other
@@ -22,8 +22,8 @@
       ansible.builtin.include_tasks: quorum_certificate.yml
       when: _sso_has_quorum_device
 
-    - name: Run the cluster
+    - name: Run the cluster, and refuse it without all members, a quorum, or the vote of its quorum device
       ansible.builtin.import_tasks: run.yml
 
-    - name: Let the cluster fence its members
+    - name: Let the cluster fence its members, and refuse it if it cannot
       ansible.builtin.import_tasks: fencing.yml

@@ -2,7 +2,7 @@
 - name: Refuse a distribution that cannot work
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: platform
+    tasks_from: check/platform
   when: _sso_os is not defined  # site.yml has checked all hosts
 
 # Prints a line for each of these: who wrote corosync.conf, the cluster's name, each member with its id, whether there are resources, and
@@ -29,7 +29,9 @@
 
 - name: Refuse what cannot work, and list every reason
   holdfast.sso.refuse:
-    reasons: "{{ _sso_faults }}"
+    reasons: >-
+      {{ '_cluster.refusals.preflight_errors' | holdfast.sso._decide(
+           members=_sso_members, quorum_devices=_sso_quorum_devices, reached=ansible_play_hosts, hostvars=hostvars, name=sso_cluster_name | string,
+           token=sso_cluster_token | int, token_retransmits=_sso_token_retransmits, properties=sso_cluster_properties | holdfast.sso.as_dict,
+           clock_tolerance=sso_cluster_clock_tolerance | int, config=_sso_corosync_config) }}
   run_once: true
-  vars:
-    _sso_faults: "{{ lookup('ansible.builtin.template', 'faults.j2') | default('', true) | split('\n') | map('trim') | select | list }}"

@@ -2,7 +2,7 @@
 - name: Refuse a distribution that cannot work
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: platform
+    tasks_from: check/platform
   when: _sso_os is not defined  # site.yml has checked all hosts
 
 - name: Install the quorum device

@@ -66,8 +66,7 @@
   changed_when: false
   failed_when: false  # the next task reports what is missing
   vars: &formed
-    _sso_online: "{{ __sso_formed.stdout | regex_findall('<node name=\"([^\"]+)\"[^>]* online=\"true\"') }}"
-    _sso_faults: "{{ lookup('ansible.builtin.template', 'formed.j2') | default('', true) | split('\n') | map('trim') | select | list }}"
+    _sso_faults: "{{ '_cluster.refusals.membership_errors' | holdfast.sso._decide(name=inventory_hostname, members=_sso_members, status=__sso_formed.stdout) }}"
   when: not (ansible_check_mode and __sso_running.stdout != '')
 
 - name: Refuse a cluster that is not complete

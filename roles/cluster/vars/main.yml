@@ -12,41 +12,17 @@ _sso_corosync_fingerprint: sha256sum {{ _sso_corosync_config }}
 _sso_qdevice_database: /etc/corosync/qdevice/net/nssdb
 _sso_cluster_packages: >-
   {{ _sso_os.cluster_packages + (['corosync-qdevice'] if _sso_has_quorum_device else [])
-     + sso_fence_packages | default(_sso_fence_packages) | holdfast.sso.as_list }}
+     + sso_fence_packages | default(_sso_fence_agents | holdfast.sso.fence_packages(bundles=_sso_os.fence_bundles)) | holdfast.sso.as_list }}
 
 _sso_token_retransmits: 10
-# Corosync divides the token timeout by (retransmits + 0.2), and refuses a result below 30 ms.
-_sso_shortest_token: "{{ (30 * (_sso_token_retransmits + 0.2)) | round(0, 'ceil') | int }}"
 
 # Every member must be able to fence all others, so it needs the agents of all.
 _sso_fence_agents: "{{ _sso_members | map('extract', hostvars, 'sso_fence_agent') | map('default', '', true) | select | unique | sort }}"
 _sso_absent_programs: "{{ (['corosync', 'pacemakerd', 'cibadmin'] + _sso_fence_agents) | difference(__sso_programs.stdout_lines) }}"
-_sso_fence_packages: "{{ _sso_fence_agents | holdfast.sso.fence_packages(bundles=_sso_os.fence_bundles) }}"
-_sso_secret_names: "(?i)pass|secret|token|key|community"
 
-# Node ids must not change. Known members keep theirs, and new members get the next ones.
-_sso_nodes_known: >-
-  {%- set known = {} -%}
-  {%- for name in _sso_members -%}
-  {%- for row in hostvars[name].__sso_found.stdout_lines | default([]) | map('split') | selectattr('0', 'equalto', 'node') -%}
-  {%- set _ = known.update({row[1]: row[2] | int}) -%}
-  {%- endfor -%}
-  {%- endfor -%}
-  {{ known }}
-_sso_nodes: >-
-  {%- set nodes = [] -%}
-  {%- set next = namespace(id=([0] + _sso_nodes_known.values() | list) | max) -%}
-  {%- for name in _sso_members -%}
-  {%- if name not in _sso_nodes_known -%}{%- set next.id = next.id + 1 -%}{%- endif -%}
-  {%- set host = hostvars[name] -%}
-  {%- set _ = nodes.append({'name': name, 'id': _sso_nodes_known[name] | default(next.id),
-                            'address': host.sso_cluster_link_address | default(host.ansible_host | default(name), true) | string}) -%}
-  {%- endfor -%}
-  {{ nodes }}
 _sso_qdevice_timeout: "{{ (sso_cluster_token | int * 1.25) | int }}"
 _sso_quorum_device_address: >-
-  {%- set host = hostvars[_sso_quorum_devices[0]] if _sso_has_quorum_device else {'ansible_host': ''} -%}
-  {{ host.sso_cluster_link_address | default(host.ansible_host | default(_sso_quorum_devices[0]), true) }}
+  {{ '_cluster.members.link_address' | holdfast.sso._decide(name=_sso_quorum_devices[0], hostvars=hostvars) if _sso_has_quorum_device else '' }}
 
 _sso_properties:
   stonith-enabled: "true"

@@ -7,4 +7,4 @@
 
 - name: Add the resources to the cluster
   ansible.builtin.import_tasks: resources.yml
-  when: _sso_is_formed
+  when: _sso_master_cluster.is_formed  # check mode has formed no cluster on clean hosts

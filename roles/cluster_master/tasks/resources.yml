@@ -3,7 +3,7 @@
   holdfast.sso.cluster_configuration:
     xml: "{{ lookup('ansible.builtin.template', 'master.xml.j2') }}"
     owned: "{{ lookup('ansible.builtin.template', 'removal.xml.j2') }}"
-    nodes: "{{ _sso_nodes.values() | list }}"
+    nodes: "{{ _sso_master_cluster.nodes }}"
     wait: "{{ sso_cluster_promotion_timeout }}"
   run_once: true
   delegate_to: "{{ inventory_hostname }}"
@@ -34,16 +34,6 @@
     heading: >-
       the cluster has made none of its members the master within {{ sso_cluster_promotion_timeout | int }} s. See crm_mon --one-shot and
       journalctl -u pacemaker. The reasons are what the members say
-    reasons: "{{ _sso_reasons }}"
+    reasons: "{{ '_cluster.master.describe_members' | holdfast.sso._decide(hosts=ansible_play_hosts_all, hostvars=hostvars) }}"
   run_once: true
   when: __sso_looked is failed
-  vars:
-    _sso_reasons: >-
-      {%- set reasons = [] -%}
-      {%- for name in ansible_play_hosts_all -%}
-      {%- set member = hostvars[name].__sso_member | default({}) -%}
-      {%- set server = member.server | default({}) -%}
-      {%- set reason = server.unfit | default([], true) | join(', ') or server.sentence | default(member.msg | default('no answer')) -%}
-      {%- set _ = reasons.append(name ~ ': ' ~ reason) -%}
-      {%- endfor -%}
-      {{ reasons }}

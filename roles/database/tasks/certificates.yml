@@ -4,7 +4,7 @@
 - name: Refuse an inventory that would lock servers out
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: groups
+    tasks_from: check/groups
 
 - name: Check what this host has
   ansible.builtin.import_tasks: gather_state.yml

@@ -45,7 +45,8 @@
 
 - name: Refuse a member whose name cannot be looked up
   holdfast.sso.refuse:
-    reasons: "{{ lookup('ansible.builtin.template', 'unresolved.j2') | default('', true) | split('\n') }}"
+    reasons: >-
+      {{ '_database.refusals.lookup_errors' | holdfast.sso._decide(name=inventory_hostname, results=__sso_resolved.results, addresses=_sso_member_addresses) }}
 
 # Allow only the other members, by their own addresses. A primary must not replicate from itself through the floating address.
 - name: Let the other members replicate by certificate, and refuse all others

@@ -3,10 +3,10 @@
 - name: Refuse to choose between hosts with databases
   holdfast.sso.refuse:
     reasons: >-
-      {{ _sso_database_origins | selectattr(0, 'equalto', 0) | map('last') | join(' and ') }} each have databases, but the
+      {{ _sso_data.with_databases | join(' and ') }} each have databases, but the
       cluster can have only one set of data. Remove the data that nobody needs (pg_dropcluster, pg_createcluster), and run this again
   run_once: true
-  when: _sso_database_origins | selectattr(0, 'equalto', 0) | length > 1
+  when: _sso_data.with_databases | length > 1
 
 - name: Disable the automatic start of PostgreSQL
   ansible.builtin.copy:
@@ -24,7 +24,7 @@
 - name: Start the first member with the settings of the cluster, and stop the others
   ansible.builtin.systemd_service:
     name: "{{ _sso_database_service }}"
-    state: "{{ 'restarted' if inventory_hostname == _sso_database_origin else 'stopped' }}"
+    state: "{{ 'restarted' if inventory_hostname == _sso_data.origin else 'stopped' }}"
 
 - name: Mark the first member's data, which the others will copy
   ansible.builtin.copy:
@@ -34,11 +34,11 @@
     owner: postgres
     group: postgres
     mode: "0600"
-  when: inventory_hostname == _sso_database_origin
+  when: inventory_hostname == _sso_data.origin
 
 - name: Let the other members log in to the first
   ansible.builtin.include_tasks: replicator.yml
-  when: inventory_hostname == _sso_database_origin and not ansible_check_mode
+  when: inventory_hostname == _sso_data.origin and not ansible_check_mode
   vars:
     # There is no standby yet that could acknowledge a write.
     _sso_database_commit: local
@@ -51,14 +51,14 @@
   vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
   register: __sso_copied
   changed_when: "'clone' in __sso_copied.stdout"
-  when: inventory_hostname != _sso_database_origin
+  when: inventory_hostname != _sso_data.origin
 
 # Do this last, and shut PostgreSQL down cleanly. Then PAF promotes this member first.
 - name: Stop the first member
   ansible.builtin.systemd_service:
     name: "{{ _sso_database_service }}"
     state: stopped
-  when: inventory_hostname == _sso_database_origin
+  when: inventory_hostname == _sso_data.origin
 
 - name: Record that PostgreSQL does not run
   ansible.builtin.set_fact:

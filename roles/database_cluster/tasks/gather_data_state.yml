@@ -26,6 +26,7 @@
   check_mode: false
   changed_when: false
 
-- name: Record whether PostgreSQL runs
+- name: Record whether PostgreSQL runs, and decide whose data counts
   ansible.builtin.set_fact:
     _sso_database_runs: "{{ 'runs' in __sso_copy.stdout_lines }}"
+    _sso_data: "{{ '_database.members.plan_data' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars) }}"

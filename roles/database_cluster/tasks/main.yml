@@ -39,19 +39,19 @@
 
     - name: Make the copies, and form the cluster
       ansible.builtin.include_tasks: form.yml
-      when: not _sso_database_is_formed
+      when: not _sso_data.is_formed
 
     - name: Run all members with the present configuration
       ansible.builtin.import_tasks: run.yml
 
     - name: Make the SSO database
       ansible.builtin.include_tasks: sso_database.yml
-      when: (__sso_role.stdout if not ansible_check_mode else 'primary' if 'primary' in __sso_copy.stdout_lines and _sso_database_is_formed) == 'primary'
+      when: (__sso_role.stdout if not ansible_check_mode else 'primary' if 'primary' in __sso_copy.stdout_lines and _sso_data.is_formed) == 'primary'
 
     # This must be last, because afterwards another member is the primary.
     - name: Restart the members with old settings, one by one
       ansible.builtin.include_tasks: restart.yml
-      loop: "{{ _sso_database_restarts }}"
+      loop: "{{ '_database.members.order_restarts' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars) }}"
       loop_control:
         loop_var: _sso_restarting
       when: not ansible_check_mode

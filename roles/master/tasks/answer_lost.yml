@@ -5,25 +5,30 @@
   vars:
     _sso_must_reach_database: true
 
+- name: Decide which standby would be promoted, and until when the master may come back by itself
+  ansible.builtin.set_fact:
+    _sso_event_answer: >-
+      {{ (_sso_status if _sso_status.environment | default(none) else {}) | holdfast.sso.failover_plan(
+           groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string,
+           told=sso_event_environment | default(sso_environment, true) | string,
+           is_asked_for=sso_expected_epoch is defined and sso_expected_epoch is not none) }}
+    _sso_event_deadline: "{{ now().timestamp() + sso_event_grace | int }}"
+  run_once: true
+
 - name: Refuse to react, and list every reason
   holdfast.sso.refuse:
     heading: there is no reaction to the lost master, and nothing was changed
     reasons: "{{ _sso_event_answer.refusals }}"
   run_once: true
 
-- name: Record until when the master may come back by itself
-  ansible.builtin.set_fact:
-    _sso_event_deadline: "{{ now().timestamp() + sso_event_grace | int }}"
-  run_once: true
-
 - name: Wait for it to come back by itself
   holdfast.sso.server_info:
-    caller: "{{ hostvars[_sso_event_witness].sso_operator | default(sso_operator) }}"
+    caller: "{{ hostvars[_sso_status.item].sso_operator | default(sso_operator) }}"
   become: true
-  delegate_to: "{{ _sso_event_witness }}"
+  delegate_to: "{{ _sso_status.item }}"
   run_once: true
   register: __sso_event_look
-  until: _sso_event_master_acts or now().timestamp() >= _sso_event_deadline | float
+  until: __sso_event_look.environment | default(none) | holdfast.sso.master_is_active or now().timestamp() >= _sso_event_deadline | float
   retries: "{{ [sso_event_grace | int, 1] | max }}"
   delay: 1
   changed_when: false
@@ -31,7 +36,7 @@
 - name: Refuse to react if the database was lost in the meantime
   holdfast.sso.refuse:
     reasons: >-
-      {{ _sso_event_witness }} lost the SSO database while this run waited for the master. So it is not known whether the master is active, and
+      {{ _sso_status.item }} lost the SSO database while this run waited for the master. So it is not known whether the master is active, and
       nothing was changed. Bring the database back first
   when: __sso_event_look.environment | default(none) is none
   run_once: true
@@ -40,10 +45,10 @@
   ansible.builtin.debug:
     msg: "{{ __sso_event_look.environment.master }} acts as the master, epoch {{ __sso_event_look.environment.epoch }}: nothing is done"
   run_once: true
-  when: _sso_event_master_acts
+  when: __sso_event_look.environment | holdfast.sso.master_is_active
 
 - name: Promote the standby, or ask a person to confirm it
-  when: not _sso_event_master_acts
+  when: not __sso_event_look.environment | holdfast.sso.master_is_active
   block:
     - name: Record which standby to promote, from which epoch, and when the master was lost
       ansible.builtin.set_fact:

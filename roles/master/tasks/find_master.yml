@@ -2,7 +2,8 @@
 - name: Decide what to do
   ansible.builtin.import_tasks: plan.yml
   vars:
-    _sso_asked_server: "{{ _sso_witness }}"
+    _sso_asked_server: >-
+      {{ _sso_infos | dict2items | selectattr('key', 'in', ansible_play_hosts) | items2dict | holdfast.sso.server_to_ask or inventory_hostname }}
 
 - name: Make what a new environment lacks, and ask the master itself
   ansible.builtin.include_tasks: set_up.yml

@@ -11,18 +11,18 @@
 - name: Choose a backup, in case the new master has no keyring
   ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
-    _sso_wanted_key_id: "{{ _sso_candidate_environment.current_key_id | default('', true) }}"
+    _sso_wanted_key_id: "{{ _sso_promotion.key_id }}"
 
 - name: Refuse a promotion that cannot work
   ansible.builtin.import_tasks: promote/preflight.yml
 
 - name: Promote
-  when: not _sso_is_promoted
+  when: not _sso_promotion.is_done
   block:
     # Do this before the old master steps down. If the backup cannot be decrypted, the old master stays.
     - name: Give the new master the master secret
       ansible.builtin.include_tasks: promote/restore_secret.yml
-      when: _sso_needs_restore
+      when: _sso_promotion.needs_restore
 
     - name: Step down the old master
       ansible.builtin.import_tasks: promote/step_down.yml
@@ -43,13 +43,13 @@
 - name: Write back what the database has lost in a rollback
   holdfast.sso.master_server:
     state: active
-    expected_epoch: "{{ _sso_candidate_environment.epoch }}"
+    expected_epoch: "{{ _sso_promotion.epoch }}"
     caller: "{{ _sso_candidate_operator }}"
   become: true
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
   register: __sso_repaired
-  when: _sso_is_promoted or (_sso_is_cluster and not ansible_check_mode)
+  when: _sso_promotion.is_done or (_sso_is_cluster and not ansible_check_mode)
 
 - name: Prove that every server works
   ansible.builtin.import_tasks: selftest.yml

@@ -5,28 +5,14 @@
 - name: Choose the backup
   ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
-    _sso_wanted_key_id: "{{ _sso_restore_environment.current_key_id | default('') }}"
+    _sso_wanted_key_id: "{{ _sso_infos[sso_restore_host].environment.current_key_id | default('', true) }}"
 
 - name: Refuse a restore that cannot work, and list every reason
   holdfast.sso.refuse:
     heading: the restore was refused, and nothing was changed
-    reasons:
-      - >-
-        {{ 'sso_restore_host is ' ~ sso_restore_host | default('not set') ~ ': name a server of group sso_servers with -e sso_restore_host=HOST'
-           if _sso_host not in groups['sso_servers'] else '' }}
-      - >-
-        {{ 'ssod does not answer on ' ~ _sso_host ~ ': start it there (systemctl status ssod)'
-           if _sso_host in groups['sso_servers'] and _sso_host not in _sso_answering else '' }}
-      - >-
-        {{ _sso_host ~ ' cannot reach the SSO database, which decides whether a backup fits ('
-           ~ hostvars[_sso_host].__sso_info.database.detail | default('no detail', true) ~ '): bring it back first'
-           if _sso_host in _sso_answering and not _sso_restore_environment else '' }}
-      - >-
-        {{ 'there is no backup of ' ~ _sso_restore_environment.current_key_id | default('the current key id') ~ ' in ' ~ _sso_backup_dir
-           ~ ': name a file with -e sso_restore_file=FILE' if _sso_restore_environment and _sso_restore_file is not file else '' }}
-      - "{{ _sso_credentials_next if _sso_restore_environment and _sso_credentials_missing else '' }}"
-  vars:
-    _sso_host: "{{ sso_restore_host | default('', true) }}"
+    reasons: >-
+      {{ '_master.restore.restore_errors' | holdfast.sso._decide(
+           host=sso_restore_host | default('', true), servers=groups['sso_servers'], infos=_sso_infos, backup=_sso_chosen_backup, directory=_sso_backup_dir) }}
   run_once: true
 
 - name: Restore the master secret

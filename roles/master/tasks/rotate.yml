@@ -83,7 +83,7 @@
 
     - name: Check that the servers have the current secret
       holdfast.sso.master_secret_distribution:
-        servers: "{{ _sso_answering | difference(sso_rotate_without | holdfast.sso.as_list) | sort }}"
+        servers: "{{ (_sso_infos | holdfast.sso.environment_summary).answering | difference(sso_rotate_without | holdfast.sso.as_list) | sort }}"
         timeout: "{{ sso_distribution_timeout }}"
         caller: "{{ _sso_master_operator }}"
       become: true

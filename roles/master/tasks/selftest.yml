@@ -16,6 +16,7 @@
   ansible.builtin.import_tasks: record_step.yml
   vars:
     _sso_step: encrypted and decrypted
+    _sso_now: "{{ __sso_candidate_look | default({}) | holdfast.sso.server_states(proof=__sso_proof) }}"
     _sso_step_result: >-
       {{ 'would be tried' if ansible_check_mode
          else 'on ' ~ _sso_now.proved | length ~ ' of ' ~ _sso_now.answering | length ~ ' servers' }}

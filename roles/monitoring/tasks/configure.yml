@@ -33,7 +33,9 @@
 # Prometheus notices changes of this file by itself.
 - name: Write the list of servers
   ansible.builtin.copy:
-    content: "{{ _sso_monitoring_targets | to_nice_json }}\n"
+    content: |
+      {{ '_monitoring.list_targets' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars, environment=sso_environment | string)
+         | to_nice_json }}
     dest: "{{ sso_monitoring_directory }}/servers.json"
     owner: root
     group: root

@@ -2,7 +2,7 @@
 - name: Refuse a distribution that cannot work
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: platform
+    tasks_from: check/platform
   when: _sso_os is not defined  # site.yml has checked all hosts
 
 - name: Check whether this role has run before
@@ -18,6 +18,18 @@
   ansible.builtin.setup:
     gather_subset: ["!all", "!min", platform, network]
   loop: "{{ _sso_monitoring_unknown | map('split') | map('first') | unique }}"
+  vars: &unknown
+    # Hosts whose address refers to unknown facts, each with the name of the variable.
+    _sso_monitoring_unknown: >-
+      {%- set found = [] -%}
+      {%- for group, variables in {'sso_servers': ['sso_address', 'ansible_host'], 'sso_event_listener': ['sso_event_address', 'ansible_host']}.items() -%}
+      {%- for name in groups[group] | default([]) -%}
+      {%- for variable in variables if variable in hostvars[name] and hostvars[name][variable] is undefined -%}
+      {%- set _ = found.append(name ~ ' (' ~ variable ~ ')') -%}
+      {%- endfor -%}
+      {%- endfor -%}
+      {%- endfor -%}
+      {{ found }}
   delegate_to: "{{ item }}"
   delegate_facts: true
   ignore_unreachable: true
@@ -27,19 +39,10 @@
 
 - name: Refuse monitoring that cannot work, and list every reason
   holdfast.sso.refuse:
-    reasons: "{{ _sso_checks | rejectattr('holds') | map(attribute='else') | list }}"
-  vars:
-    _sso_checks:
-      - holds: "{{ not sso_monitoring_install | bool or __sso_configured_by_others.stdout == '' }}"
-        else: >-
-          {{ inventory_hostname }} has a Prometheus or Alertmanager that somebody has configured, and this role would replace that configuration: set
-          sso_monitoring_install to false, and include {{ sso_monitoring_directory }}/rules.yml and scrape.yml in it (docs/operations/monitoring.md).
-          Found there: {{ __sso_configured_by_others.stdout_lines | default([]) | map('trim') | join('; ') }}
-      - holds: "{{ sso_monitoring_install | bool or __sso_monitoring_user.rc == 0 }}"
-        else: >-
-          {{ inventory_hostname }} has no user {{ _sso_monitoring_user }}, which must read the key of its certificate: create the user there (useradd --system
-          --user-group {{ _sso_monitoring_user }}), and let your Prometheus run as this user, also in a container
-      - holds: "{{ _sso_monitoring_unknown | length == 0 }}"
-        else: >-
-          the addresses of these hosts come from facts that could not be read: {{ _sso_monitoring_unknown | join(', ') }}. Bring the hosts back, or write
-          their addresses into the inventory, then run this again
+    reasons: >-
+      {{ '_monitoring.find_errors' | holdfast.sso._decide(
+           name=inventory_hostname, directory=sso_monitoring_directory,
+           configured_by_others=__sso_configured_by_others.stdout_lines if sso_monitoring_install | bool else [],
+           missing_user='' if sso_monitoring_install | bool or __sso_monitoring_user.rc == 0 else _sso_monitoring_user,
+           unknown_addresses=_sso_monitoring_unknown) }}
+  vars: *unknown

@@ -76,6 +76,12 @@
     daemon_reload: true
     enabled: true
   loop: "{{ _sso_monitoring_waits | select('match', 'restart ') | map('split') | map('last') | unique }}"
+  vars: &waits
+    # The restarts and reloads that are due. Check mode writes no files to compare, so it adds a reload if a file would change.
+    _sso_monitoring_waits: >-
+      {{ __sso_monitoring_running.stdout_lines
+         + (['reload prometheus'] if ansible_check_mode and (__sso_monitoring_rules is changed or __sso_monitoring_prometheus is changed) else [])
+         + (['reload prometheus-alertmanager'] if ansible_check_mode and __sso_monitoring_alertmanager is changed else []) }}
 
 # Prometheus and Alertmanager lose no data when they read a new configuration. They read the certificate at each scrape.
 - name: Reload the services with new files
@@ -83,12 +89,16 @@
     name: "{{ item }}.service"
     state: reloaded
   loop: "{{ _sso_monitoring_waits | select('match', 'reload ') | map('split') | map('last') | unique }}"
+  vars: *waits
 
 - name: Check that every server is monitored
   ansible.builtin.uri:
     url: "http://{{ _sso_monitoring_prometheus }}/api/v1/targets?state=active"
     return_content: true
     use_proxy: false
+  vars: &unreached
+    _sso_unwatched: >-
+      {{ '_monitoring.list_unreached' | holdfast.sso._decide(servers=groups['sso_servers'], targets=__sso_targets.json.data.activeTargets) }}
   register: __sso_targets
   until: __sso_targets.json is defined and _sso_unwatched | length == 0
   # Wait for two scrapes, and 30 s more for a server that is restarting.
@@ -105,4 +115,5 @@
          + ['On each of them, see `systemctl status ssod`. If it runs there, open its port to ' ~ inventory_hostname
             ~ '. If a certificate is refused, run renew_certificates.yml.',
             'Prometheus continues to try: http://' ~ _sso_monitoring_prometheus ~ '/targets on ' ~ inventory_hostname ~ ' shows when it works.'] }}
+  vars: *unreached
   when: not ansible_check_mode and _sso_unwatched | length > 0

@@ -17,19 +17,29 @@
   failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop
 
 - name: Read what else this run must know
+  vars:
+    _sso_contents:
+      - facts        # if variables of the inventory refer to facts
+      - other_hosts  # if no host of this run trusts a CA, and --limit leaves others out
+      - backup       # if this control node lacks the passphrase of the backup
+    _sso_due: >-
+      {{ '_pki.steps.control_node_steps' | holdfast.sso._decide(
+           name=inventory_hostname, hosts=ansible_play_hosts_all, other_hosts=_sso_other_hosts, hostvars=hostvars,
+           needs_facts=_sso_variables_without_facts is truthy, is_server='sso_servers' in group_names,
+           needed_passphrase_file=_sso_passphrase_file
+             if sso_makes_backup | default(true) | bool and not sso_backup_new_passphrase | default(false) | bool else '') }}
+    _sso_other_hosts: "{{ (groups['sso_servers'] | default([]) + groups['sso_database'] | default([])) | unique | difference(ansible_play_hosts_all) | sort }}"
+    # The variables that may refer to facts which were not read yet. to_json evaluates lists and dictionaries completely.
+    _sso_variables_without_facts: >-
+      {%- set found = [] -%}
+      {%- for name in hostvars[inventory_hostname] if name is match('sso_') and hostvars[inventory_hostname][name] | to_json is undefined -%}
+      {%- set _ = found.append(name) -%}
+      {%- endfor -%}
+      {{ found }}
   ansible.builtin.include_tasks: "control_node/{{ _sso_question }}.yml"
-  loop: "{{ _sso_questions | dict2items | selectattr('value') | map(attribute='key') }}"
+  loop: "{{ _sso_contents | select('in', _sso_due) }}"
   loop_control:
     loop_var: _sso_question
-  vars:
-    _sso_other_hosts: "{{ (groups['sso_servers'] | default([]) + groups['sso_database'] | default([])) | unique | difference(ansible_play_hosts_all) | sort }}"
-    _sso_cas_found: "{{ ansible_play_hosts_all | map('extract', hostvars, ['__sso_found', 'stdout']) | select('defined') | select }}"
-    _sso_lacks_passphrase: "{{ _sso_passphrase_file != '' and _sso_passphrase_file is not file and not sso_backup_new_passphrase | default(false) | bool }}"
-    _sso_questions:
-      facts: "{{ _sso_variables_without_facts | length > 0 }}"
-      other_hosts: "{{ _sso_other_hosts | length > 0 and _sso_cas_found | length == 0 }}"
-      backup: >-
-        {{ sso_makes_backup | default(true) | bool and _sso_lacks_passphrase and 'sso_servers' in group_names and __sso_found.stdout | default('') != '' }}
 
 - name: Refuse to continue without the environment's files
   holdfast.sso.control_node:

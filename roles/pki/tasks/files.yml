@@ -4,14 +4,14 @@
 
 - name: Refuse a certificate that does not work for this host
   holdfast.sso.certificate_files:
-    certificate: "{{ _sso_certificate_sources.certificate }}"
-    key: "{{ _sso_certificate_sources.key }}"
-    ca: "{{ _sso_certificate_sources.ca }}"
+    certificate: "{{ _sso_own_files.sources.certificate }}"
+    key: "{{ _sso_own_files.sources.key }}"
+    ca: "{{ _sso_own_files.sources.ca }}"
     remote: "{{ sso_certificate_files_remote }}"
-    server_name: "{{ _sso_certificate_requirements.server_name or omit }}"
-    database_login: "{{ _sso_certificate_requirements.database_login or omit }}"
-    reached_at: "{{ _sso_certificate_requirements.reached_at }}"
-    usages: "{{ _sso_certificate_requirements.usages }}"
+    server_name: "{{ _sso_own_files.requirements.server_name or omit }}"
+    database_login: "{{ _sso_own_files.requirements.database_login or omit }}"
+    reached_at: "{{ _sso_own_files.requirements.reached_at }}"
+    usages: "{{ _sso_own_files.requirements.usages }}"
   vars:
     ansible_python_interpreter: "{{ sso_certificate_python }}"
 
@@ -30,16 +30,16 @@
     mode: "0644"
   loop:
     - name: server.pem
-      from: "{{ _sso_certificate_sources.certificate }}"
+      from: "{{ _sso_own_files.sources.certificate }}"
     - name: ca.pem
-      from: "{{ _sso_certificate_sources.ca }}"
+      from: "{{ _sso_own_files.sources.ca }}"
   loop_control:
     label: "{{ item.name }}"
   notify: sso certificate changed
 
 - name: Install your private key, which is on this host
   ansible.builtin.copy:
-    src: "{{ _sso_certificate_sources.key }}"
+    src: "{{ _sso_own_files.sources.key }}"
     dest: "{{ _sso_certificate_key }}"
     remote_src: true
     owner: "{{ sso_certificate_owner }}"
@@ -52,7 +52,7 @@
 
 - name: Install your private key, which is on the control node
   holdfast.sso.secret_copy:
-    src: "{{ _sso_certificate_sources.key }}"
+    src: "{{ _sso_own_files.sources.key }}"
     dest: "{{ _sso_certificate_key }}"
     owner: "{{ sso_certificate_owner }}"
     group: "{{ sso_certificate_group }}"

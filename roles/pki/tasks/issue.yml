@@ -1,5 +1,11 @@
 ---
-# Without a signing request, this issues nothing, and only checks whether the host needs a new certificate.
+# A host gets a new certificate if it has none, or if its certificate
+#   * is not from the CA that issues now, is not for the host's key, or has other names or purposes than those below
+#   * ends before its CA, unless sso_certificate_days is set. By default, a certificate lasts as long as its CA
+#   * with sso_certificate_days: ends within sso_certificate_renew_days, or lasts longer than sso_certificate_days
+# certificate_needs_renewal in plugins/plugin_utils/_pki/ca.py decides.
+#
+# Without a signing request, this task only checks, and issues nothing.
 - name: Issue on the control node the certificates that are new, changed or about to expire
   holdfast.sso.ca:
     act: issue
@@ -7,8 +13,8 @@
     name: "{{ _sso_ca_issuer }}"
     request: "{{ _sso_signing_request }}"
     host: "{{ inventory_hostname }}"
-    names: "{{ _sso_certificate_sans }}"
-    for_ssod: "{{ _sso_certificate_is_servers }}"
+    names: "{{ _sso_certificate_names }}"
+    for_ssod: "{{ _sso_certificate_service == 'ssod' }}"
     days: "{{ sso_certificate_days | default(0, true) | int or omit }}"
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"

@@ -5,7 +5,7 @@
     - name: Make sure that the environment's CA is on the control node
       ansible.builtin.import_tasks: authority.yml
 
-    - name: Check whether this host has the right key, certificate and CA
+    - name: Check whether this host needs a new certificate
       ansible.builtin.import_tasks: issue.yml
       vars:
         _sso_signing_request: ""
@@ -14,16 +14,20 @@
 
 # The hosts may include different files, so the order of these files must not matter.
 - name: Give this host a certificate of the environment's CA, or your own
+  vars:
+    _sso_contents:
+      - files                # if sso_certificate_source is `files`. Only this step runs then
+      - renewal_remove       # if the host still has the timer that installs your own certificates
+      - replace_refused_key  # if sso_certificate_refused_keys is set
+      - certificate          # if the check above has found something to renew (issue.yml), or the key has other permissions
+      - install_crl          # for PostgreSQL, once a certificate is revoked
+    _sso_due: >-
+      {{ '_pki.steps.certificate_steps' | holdfast.sso._decide(
+           source=sso_certificate_source, ca_certificate=_sso_ca_certificate, found=__sso_found.stdout_lines | default([]),
+           is_complete=__sso_signed.complete | default(false), has_refused_keys=sso_certificate_refused_keys | holdfast.sso.as_list is truthy,
+           key=dict(path=_sso_certificate_key, mode=_sso_certificate_key_mode, owner=sso_certificate_owner | string, group=sso_certificate_group | string),
+           renewal_timer=_sso_renewal_files.timer, has_crl=sso_certificate_takes_crl | bool and _sso_crl_content != '') }}
   ansible.builtin.include_tasks: "{{ _sso_pki_step }}.yml"
-  loop: "{{ ['files'] if sso_certificate_source == 'files' else _sso_pki_steps | dict2items | selectattr('value') | map(attribute='key') }}"
+  loop: "{{ _sso_contents | select('in', _sso_due) }}"
   loop_control:
     loop_var: _sso_pki_step
-  vars:
-    _sso_has_refused_keys: "{{ sso_certificate_refused_keys | holdfast.sso.as_list | length > 0 }}"
-    _sso_key_header: "== {{ _sso_certificate_key_mode[1:] }} {{ sso_certificate_owner }} {{ sso_certificate_group }} {{ _sso_certificate_key }}"
-    _sso_pki_steps:
-      renewal_remove: "{{ _sso_renewal_files.timer in __sso_found.stdout }}"
-      replace_refused_key: "{{ _sso_ca_certificate is file and _sso_has_refused_keys }}"
-      certificate: >-
-        {{ _sso_ca_certificate is file and not _sso_has_refused_keys and not (__sso_signed.complete and _sso_key_header in __sso_found.stdout_lines) }}
-      install_crl: "{{ sso_certificate_takes_crl | bool and _sso_crl_content != '' }}"

@@ -25,67 +25,35 @@ _sso_ca_hash:
 _sso_ca_info:
   ca: "{{ lookup('ansible.builtin.file', _sso_pki_dir ~ '/ca.pem') | community.crypto.x509_certificate_info }}"
   ca-new: "{{ lookup('ansible.builtin.file', _sso_pki_dir ~ '/ca-new.pem') | community.crypto.x509_certificate_info }}"
+_sso_ca_days_left: "{{ ((_sso_ca_info.ca.not_after | ansible.builtin.to_datetime('%Y%m%d%H%M%SZ')) - now(utc=true).replace(tzinfo=none)).days }}"
+
 # PostgreSQL needs the lists of revoked certificates of all trusted CAs in one file. Until a server is removed, there is no list.
 _sso_crl: "{{ _sso_pki_dir }}/ca.crl"
 _sso_crl_content: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
-_sso_has_service_files: "{{ sso_service_certificate_file | default('', true) != '' and sso_service_certificate_key_file | default('', true) != '' }}"
-_sso_certificate_pair: >-
-  {{ [sso_service_certificate_file, sso_service_certificate_key_file] if _sso_has_service_files and not _sso_certificate_is_servers
-     else [sso_certificate_file | default('', true), sso_certificate_key_file | default('', true)] }}
-# Your own certificate, its key and its CA. On the control node, a relative path is relative to the directory in which the playbook was
-# started. If there is no such file, Ansible looks for it beside the playbook and in the role.
-_sso_certificate_sources: >-
-  {%- set found = [] -%}
-  {%- for path in _sso_certificate_pair + [sso_certificate_ca_file] -%}
-  {%- set full = path | holdfast.sso.full_path -%}
-  {%- set _ = found.append(full if not sso_certificate_files_remote | bool and full is file else path) -%}
-  {%- endfor -%}
-  {{ dict(['certificate', 'key', 'ca'] | zip(found)) }}
+# The service that gets the certificate.
+_sso_certificate_service: "{{ 'ssod' if sso_certificate_directory == '/etc/ssod/tls' else 'postgresql' if sso_certificate_takes_crl | bool else '' }}"
 _sso_certificate_key: "{{ sso_certificate_directory }}/server.key"
 _sso_certificate_key_mode: "{{ '0600' if sso_certificate_owner != 'root' else '0640' }}"
-# The variables that may refer to facts which were not read yet. to_json evaluates lists and dictionaries completely.
-_sso_variables_without_facts: >-
-  {%- set found = [] -%}
-  {%- for name in hostvars[inventory_hostname] if name is match('sso_') and hostvars[inventory_hostname][name] | to_json is undefined -%}
-  {%- set _ = found.append(name) -%}
-  {%- endfor -%}
-  {{ found }}
-# What your own certificate is needed for. PostgreSQL logs in to other servers only in a database cluster.
-_sso_certificate_is_postgresql: "{{ sso_certificate_takes_crl | bool }}"
-_sso_certificate_is_servers: "{{ sso_certificate_directory == '/etc/ssod/tls' }}"
-_sso_certificate_is_client: "{{ not _sso_certificate_is_postgresql or sso_topology | default('') == 'database_cluster' }}"
-_sso_certificate_is_login: >-
-  {{ _sso_certificate_is_client and (_sso_certificate_is_postgresql or _sso_certificate_is_servers) and groups['sso_database'] | default([]) | length > 0 }}
 # The address at which the other hosts reach this one. ansible_host may be only for SSH.
 _sso_certificate_address: >-
-  {{ (sso_database_host | default('', true) if _sso_certificate_is_postgresql
-      else sso_address | default('', true) | string | regex_replace(':[0-9]+$', '') if _sso_certificate_is_servers else '')
+  {{ (sso_database_host | default('', true) if _sso_certificate_service == 'postgresql'
+      else sso_address | default('', true) | string | regex_replace(':[0-9]+$', '') if _sso_certificate_service == 'ssod' else '')
      or ansible_host | default(inventory_hostname) }}
-_sso_certificate_reached_at: >-
-  {{ [sso_database_host | default(sso_database_address | default('', true) | split('/') | first if sso_topology | default('') == 'database_cluster'
-                                  else '', true)
-      or _sso_certificate_address] if _sso_certificate_is_postgresql
-     else [_sso_certificate_address] if _sso_certificate_is_servers and groups['sso_monitoring'] | default([]) else [] }}
-_sso_certificate_requirements:
-  server_name: "{{ '' if _sso_certificate_is_postgresql else inventory_hostname }}"
-  database_login: "{{ inventory_hostname if _sso_certificate_is_login else '' }}"
-  reached_at: "{{ _sso_certificate_reached_at }}"
-  usages: "{{ ['serverAuth', 'clientAuth'] if _sso_certificate_is_client else ['serverAuth'] }}"
 # Addresses that move between the members of the cluster. The certificate of each member must contain them.
 _sso_certificate_floating: >-
   {{ [sso_database_address | default('', true), sso_cluster_address | default('', true)] | select | map('split', '/') | map('first')
      if inventory_hostname in groups['sso_cluster'] | default([]) else [] }}
 # The first name is the server's name. Other servers and PostgreSQL identify it by that.
-_sso_certificate_sans: >-
+_sso_certificate_names: >-
   {{ ['DNS:' ~ inventory_hostname, ansible_host | default(inventory_hostname), _sso_certificate_address] + _sso_certificate_floating
      + sso_certificate_names | holdfast.sso.as_list }}
 
 # The service whose renewed certificate a host installs by itself (files/renewal.py). The role that includes pki may set this, with the command
 # that reloads the service, and with `flag` for PostgreSQL. The event listener has no name here, because it needs a restart.
 _sso_renewal:
-  service: "{{ 'ssod' if _sso_certificate_is_servers else '' }}"
+  service: "{{ _sso_certificate_service }}"
   reload: [systemctl, try-reload-or-restart, ssod.service]
 _sso_renewal_unit: "holdfast-certificate-{{ _sso_renewal.service }}"
 _sso_renewal_library: /usr/local/lib/holdfast

@@ -34,6 +34,12 @@
   ansible.builtin.include_tasks: drill/choose_snapshot.yml
   when: sso_snapshot != 'none'
 
+- name: Decide whether the dump is tested
+  ansible.builtin.set_fact:
+    # Without sso_snapshot, the drill tests the dump too. A snapshot is nearly always newer,
+    # so a drill of only the newer one would never test a dump.
+    _sso_drills_dump: "{{ sso_snapshot in ['', 'none'] and (_sso_pair_directory != '' or _sso_choice.source == '') }}"
+
 - name: Refuse a drill that has nothing to test
   holdfast.sso.refuse:
     reasons: >-
@@ -57,6 +63,15 @@
 - name: Test the snapshot
   ansible.builtin.include_tasks: drill/snapshot.yml
   when: _sso_choice.source != ''
+
+- name: Decide what the report says
+  ansible.builtin.set_fact:
+    _sso_report: >-
+      {{ '_drill.build_report' | holdfast.sso._decide(
+           date=_sso_drilled_at, environment=sso_environment, host=inventory_hostname, dump=_sso_dump_test, snapshot=_sso_snapshot_test,
+           last_recovery=lookup('ansible.builtin.file', _sso_recoveries | last) | from_json if _sso_recoveries else {}) }}
+  vars:
+    _sso_recoveries: "{{ query('ansible.builtin.fileglob', _sso_recoveries_dir ~ '/*.json') | sort if _sso_recoveries_dir is directory else [] }}"
 
 - name: Write the report, for programs and for people
   ansible.builtin.copy:

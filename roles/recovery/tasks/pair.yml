@@ -11,8 +11,8 @@
   block:
     - name: Refuse a backup that cannot be opened for a test
       holdfast.sso.refuse:
-        reasons: "{{ _sso_openers_next }}. Without it, the role cannot test that the backup opens this dump: provide it, and run this again"
-      when: _sso_openers_missing | length > 0
+        reasons: "{{ _sso_opener.error }}. Without it, the role cannot test that the backup opens this dump: provide it, and run this again"
+      when: _sso_opener.error != ''
 
     - name: Prove that the backup opens the dump
       ansible.builtin.import_tasks: proof/dump.yml
@@ -39,7 +39,7 @@
           - "{{ __sso_pair.directory }}: a dump of the SSO database and a backup of the master secret that opens it"
           - "  tested in a scratch place on {{ inventory_hostname }}: the backup decrypts {{ _sso_proof.proof.opened }} of
             {{ _sso_proof.proof['values'] }} values (applications: {{ _sso_proof.proof.applications | length }})"
-          - "next: copy this directory to a second place. Copy the files that open the backup ({{ _sso_opener_files | join(', ') }}) to a third place"
+          - "next: copy this directory to a second place. Copy the files that open the backup ({{ _sso_opener.files | join(', ') }}) to a third place"
   rescue:
     - name: Keep no dump without a backup that opens it
       ansible.builtin.import_tasks: discard_dump.yml

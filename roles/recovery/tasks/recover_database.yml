@@ -1,6 +1,9 @@
 ---
 # Runs on the one host with the SSO database. It restores the dump, and prepares it for the new servers. The database gets its real name
 # only at the end. If a run is interrupted before that, the next run does all of this again.
+- name: Load the commands for this kind of database
+  ansible.builtin.include_vars: "engines/{{ sso_database_engine }}.yml"
+
 - name: Find the PostgreSQL cluster
   ansible.builtin.include_role:
     name: holdfast.sso.database
@@ -10,14 +13,11 @@
 
 - name: Check whether it is recovered already
   ansible.builtin.shell: "cd / && {{ _sso_engine.present }}"
-  vars: &engine
-    _sso_engine: "{{ _sso_engines[sso_database_engine] }}"
   register: __sso_recovered
   changed_when: false
 
 - name: Recover the SSO database
   vars:
-    <<: *engine
     _sso_unit_properties: "{{ ['User=' ~ _sso_engine.user] + _sso_engine.properties }}"
   when: "'recovered' not in __sso_recovered.stdout_lines"
   block:

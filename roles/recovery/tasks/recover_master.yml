@@ -23,7 +23,7 @@
   ansible.builtin.include_role:
     name: holdfast.sso.server
     tasks_from: "{{ _sso_enrolment_step }}"
-  loop: [find_signer, enrol_elsewhere]
+  loop: [enrol/find_signer, enrol/elsewhere]
   loop_control:
     loop_var: _sso_enrolment_step
   vars:
@@ -32,7 +32,7 @@
 - name: Show the rights that are not signed, and adopt those of a dump from before the check
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: rights
+    tasks_from: rights/adopt
 
 - name: Make the first server the master
   ansible.builtin.include_role:

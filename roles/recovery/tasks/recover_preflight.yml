@@ -6,7 +6,7 @@
 - name: Refuse a distribution that cannot work, and closed ports
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: platform
+    tasks_from: check/platform
   vars:
     _sso_tests_ports: true
     _sso_heading: the recovery was refused, and nothing was changed
@@ -46,7 +46,16 @@
 - name: Refuse a recovery that cannot work, and list every reason
   holdfast.sso.refuse:
     heading: the recovery was refused, and nothing was changed
-    reasons: "{{ _sso_recovery_refusals }}"
+    reasons: >-
+      {{ _sso_recover_dump | holdfast.sso.recovery_errors(
+           kind=__sso_dump_kind.stdout | default(''), sha256=_sso_recover_sha256,
+           secret=_sso_recover_secret, opener_fault=_sso_opener.error,
+           groups=groups, topology=sso_topology, engine=sso_database_engine, version=_sso_restoring_version | int, holds=_sso_holding,
+           snapshot=_sso_recover_snapshot, rclone_config=_sso_rclone_config,
+           has_files=(sso_recover_dump | default('') or sso_recover_secret | default('')) is truthy) }}
+  vars:
+    # The version of the PostgreSQL that has the SSO database, or of the one that would be installed. 0 if it is not known.
+    _sso_restoring_version: "{{ hostvars[_sso_recovered_place].__sso_restoring.stdout_lines | default([]) | last | default(0) | int }}"
   run_once: true
 
 - name: Try the unit that opens the backup, unless this run continues a recovery

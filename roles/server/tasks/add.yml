@@ -1,31 +1,33 @@
 ---
 # Runs on all servers. It checks whether the server sso_new_server can be added. It changes nothing but the firewall of that server.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: ask_servers.yml
+  ansible.builtin.import_tasks: state/ask_servers.yml
   vars:
     _sso_reads_revocations: true
 
 - name: Refuse an addition that cannot work
   holdfast.sso.refuse:
     heading: the addition was refused, and nothing was changed
-    reasons: "{{ sso_new_server | default('', true) | holdfast.sso.addition_errors(groups=groups, looks=_sso_infos) + _sso_group_errors }}"
+    reasons: >-
+      {{ sso_new_server | default('', true) | holdfast.sso.addition_errors(groups=groups, looks=_sso_infos)
+         + groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}
   run_once: true
 
 - name: Check the distributions and the ports
-  when: inventory_hostname in _sso_running_servers
+  when: inventory_hostname in _sso_servers_of_addition
   vars:
-    _sso_running_servers: "{{ _sso_answering + [sso_new_server] }}"
+    _sso_servers_of_addition: "{{ _sso_summary.answering + [sso_new_server] }}"
   block:
     - name: Refuse a distribution that cannot work, and closed ports
-      ansible.builtin.include_tasks: platform.yml
+      ansible.builtin.include_tasks: check/platform.yml
       vars:
         _sso_tests_ports: true
-        _sso_reachable_hosts: "{{ _sso_needed_hosts }}"
+        _sso_running_servers: "{{ _sso_servers_of_addition }}"
         _sso_heading: the addition was refused, and nothing was changed
 
     # Later plays have only the new server, so no other server could test its port.
     - name: Open the firewall of the new server
-      ansible.builtin.include_tasks: firewall.yml
+      ansible.builtin.include_tasks: install/firewall.yml
       when: hostvars[sso_new_server]._sso_checked.opens_firewalld | default(false)
 
 # A clone of a server has the same private key. Removing one of the two would also revoke the other's certificate.
@@ -33,6 +35,6 @@
   ansible.builtin.set_fact:
     sso_certificate_refused_keys: "{{ _sso_revoked + _sso_used_elsewhere }}"
   vars:
-    _sso_revoked: "{{ hostvars[_sso_asked].__sso_info.revocations | default([], true) | map(attribute='key') | list }}"
+    _sso_revoked: "{{ hostvars[_sso_summary.asked].__sso_info.revocations | default([], true) | map(attribute='key') | list }}"
     _sso_used_elsewhere: >-
       {{ _sso_infos | dict2items | rejectattr('key', 'equalto', sso_new_server) | map(attribute='value.server.certificate.key', default='') | select | list }}

@@ -2,13 +2,21 @@
 # Runs on all servers. It decides whether the replacement of the CA can go on to the step sso_ca_to. Every server must have completed the
 # previous step: a server that is down would come back with a certificate or a CA that the others no longer trust.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: ask_servers.yml
+  ansible.builtin.import_tasks: state/ask_servers.yml
 
 - name: Load the variables of the CA
   ansible.builtin.include_role:
     name: holdfast.sso.pki
     tasks_from: preflight
     public: true
+
+- name: Decide whether this step is due
+  ansible.builtin.set_fact:
+    _sso_ca_step_is_due: >-
+      {{ sso_certificate_source == 'environment_ca' and sso_ca_to | holdfast.sso.ca_step_is_due(
+           step=_sso_ca_step, undo=sso_ca_undo | default(false) | bool, drop=sso_ca_drop | default(false) | bool,
+           renew=_sso_ca_step == '' and (sso_ca_rotate | default('', true) == 'now' or _sso_ca_days_left | int < sso_ca_renew_days | int)) }}
+  run_once: true
 
 - name: Refuse the next step of the CA
   holdfast.sso.refuse:
@@ -17,13 +25,13 @@
       {{ sso_ca_to | holdfast.sso.ca_step_errors(
            groups=groups, looks=_sso_infos, certificate=_sso_required_certificate if sso_certificate_source == 'environment_ca' else {},
            source=sso_certificate_source, engine=sso_database_engine,
-           database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem') + _sso_group_errors }}
+           database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem')
+         + groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}
   vars:
     # What the certificate of each server must have before the step.
     _sso_required_issuer: "{{ {'issuer': _sso_ca_hash[_sso_ca_issuer]} if sso_ca_to in ['drop', 'undone'] else {} }}"
     _sso_required_certificate: "{{ {'authorities': _sso_ca_hashes} | combine(_sso_required_issuer) }}"
   run_once: true
-  # If you provide the certificates, do not evaluate _sso_ca_step_is_due, because it needs the environment's CA.
   when: sso_certificate_source != 'environment_ca' or _sso_ca_step_is_due
 
 - name: Make the next CA

@@ -7,11 +7,11 @@
     public: true
 
 - name: Tell every server which keys ssod uses
-  ansible.builtin.include_tasks: keys.yml
+  ansible.builtin.include_tasks: configure/server_keys.yml
   when: _sso_lists_server_keys
 
 - name: Check whether ssod uses the present files
-  ansible.builtin.shell: "[ \"$({{ _sso_fingerprint_at_reload }})\" = \"$(cat {{ _sso_stamp_of_reload }})\" ] || echo certificates"
+  ansible.builtin.shell: "[ \"$({{ _sso_fingerprints.reload.command }})\" = \"$(cat {{ _sso_fingerprints.reload.stamp }})\" ] || echo certificates"
   register: __sso_stale
   check_mode: false
   changed_when: false

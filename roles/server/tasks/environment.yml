@@ -26,7 +26,7 @@
   register: __sso_others
 
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
-  ansible.builtin.import_tasks: check_inventory.yml
+  ansible.builtin.import_tasks: check/inventory.yml
   vars:
     _sso_found_host: "{{ __sso_info.host }}"
     _sso_is_server: "{{ 'sso_servers' in group_names }}"

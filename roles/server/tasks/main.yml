@@ -1,39 +1,50 @@
 ---
 - name: Refuse what cannot work
-  ansible.builtin.include_tasks: preflight.yml
-  when: not _sso_is_checked
+  ansible.builtin.include_tasks: check/preflight.yml
+  when: not _sso_is_checked  # site.yml has checked all hosts
 
 - name: Install ssod
-  ansible.builtin.import_tasks: install.yml
+  ansible.builtin.import_tasks: install/main.yml
 
 - name: Configure and run ssod
-  when: not _sso_is_predicting
+  when: not _sso_is_predicting  # check mode stops on a host that lacks this version
   block:
     - name: Give this server a certificate
       ansible.builtin.import_role:
         name: holdfast.sso.pki
         public: false
 
-    - name: Decide what ssod needs to run with this configuration
-      ansible.builtin.set_fact:
-        _sso_plan: >-
-          {{ __sso_state | holdfast.sso.server_plan(
-               installation=_sso_installation, files=_sso_all_files, contents=query('ansible.builtin.template', *_sso_all_files | map(attribute='src')),
-               enrolment=none if _sso_awaits_restore else _sso_enrolment, sealing_provider=sso_sealing_provider, sealing_files=_sso_sealing_wanted,
-               old_sealing_files=_sso_sealing_previous, has_snapshot_work=_sso_has_snapshot_work, lists_keys=_sso_lists_server_keys,
-               keeps_certificate=__sso_signed.complete | default(false), is_added=_sso_is_added, check_mode=ansible_check_mode,
-               only_files=_sso_restores_database) }}
+    - name: Decide which of the next steps have work
+      ansible.builtin.import_tasks: configure/plan.yml
 
     - name: Configure and run ssod
+      vars:
+        _sso_contents:
+          - configure/server_keys     # if the certificates do not say which of them are for ssod
+          - sealing/create_key        # if systemd-creds seals the keyring, and the key is missing
+          - sealing/token             # if a PKCS#11 token seals it
+          - configure/snapshots       # if snapshots have more places, or files of snapshots must go
+          - configure/files           # if ssod.toml, the unit or the rotation of the audit log differs
+          - version/check             # if another version is the current one
+          - version/migrate           # if the schema is old, or anything above has changed
+          - version/refuse_migration  # in add_server.yml
+          - version/switch            # if ssod is stopped, and another version is the current one
+          - run/start                 # if ssod is stopped or disabled
+          - run/restart               # if ssod runs with another version, configuration or certificate than the host has now
+          - enrol/find_signer         # if this server has no keyring
+          - enrol/elsewhere           # if this server has no keyring, and another one has
+          - enrol/here                # if the enrolment differs, or anything above has changed
+          - version/prune             # if the host has more than two versions
+          - sealing/remove_old_key    # if another kind of sealing has left its key
       ansible.builtin.include_tasks:
         file: "{{ _sso_due.file }}"
         apply:
           when: inventory_hostname in _sso_due.hosts
-      loop: "{{ ansible_play_batch | holdfast.sso.server_steps(hostvars, '_sso_plan', has_signer=_sso_possible_signers | length > 0) }}"
+      loop: "{{ ansible_play_batch | holdfast.sso.server_steps(hostvars, '_sso_plan', has_signer=_sso_possible_signers | length > 0, order=_sso_contents) }}"
       loop_control:
         loop_var: _sso_due
         label: "{{ _sso_due.file }}"
 
 - name: Adopt the present rights once, and switch their check on
-  ansible.builtin.include_tasks: rights.yml
+  ansible.builtin.include_tasks: rights/adopt.yml
   when: (_sso_rights_check == 'off' or sso_adopt_rights | bool) and not _sso_awaits_restore

@@ -1,23 +1,24 @@
 ---
 # Runs on all servers. It removes the server sso_removed_server from the environment, through one server that answers.
 - name: Ask every server for its state
-  ansible.builtin.import_tasks: ask_servers.yml
+  ansible.builtin.import_tasks: state/ask_servers.yml
 
 - name: Refuse a removal that cannot work
   holdfast.sso.refuse:
     heading: the removal was refused, and nothing was changed
     reasons: >-
       {{ sso_removed_server | default('', true) | holdfast.sso.removal_errors(
-           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool) + _sso_group_errors }}
+           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool)
+         + groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}
   run_once: true
 
 - name: Remove the server, and revoke its certificates
   holdfast.sso.server:
     name: "{{ sso_removed_server }}"
     state: removed
-    caller: "{{ _sso_asked_operator }}"
+    caller: "{{ hostvars[_sso_summary.asked].sso_operator | default(sso_operator) }}"
   become: true
-  delegate_to: "{{ _sso_asked }}"
+  delegate_to: "{{ _sso_summary.asked }}"
   run_once: true
   register: __sso_removed
 
@@ -33,7 +34,7 @@
   vars:
     _sso_removed_keys: "{{ __sso_removed.server.revoked | map(attribute='key') | list }}"
   when:
-    - inventory_hostname in _sso_answering
+    - inventory_hostname in _sso_summary.answering
     - inventory_hostname != sso_removed_server
     - not ansible_check_mode
 

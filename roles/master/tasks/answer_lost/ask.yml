@@ -5,7 +5,7 @@
 - name: Choose a backup, in case the new master has no keyring
   ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
-    _sso_wanted_key_id: "{{ _sso_candidate_environment.current_key_id | default('', true) }}"
+    _sso_wanted_key_id: "{{ _sso_promotion.key_id }}"
 
 - name: Refuse a promotion that cannot work
   ansible.builtin.import_tasks: promote/preflight.yml

@@ -40,7 +40,11 @@
         passphrase_file: "{{ _sso_credential_on_host if not _sso_backup_recipients else omit }}"
         recipients: "{{ _sso_backup_recipients or omit }}"
         reminder: "{{ sso_backup_reminder }}"
-        place: "{{ _sso_backup_places | join('; ') }}"
+        # The places of the backup that the environment relies on.
+        place: >-
+          {{ ([_sso_current_master ~ ':' ~ _sso_backup_on_host, _sso_backup_dir ~ ' on the control node']
+              + _sso_backup_copies | map(attribute='host', default='the control node') | zip(_sso_backup_copies | map(attribute='directory'))
+                | map('join', ':') | list) | join('; ') }}
         mode: "0640"
         group: "{{ 'ssod' if _sso_master_operator == 'root' else omit }}"
         caller: "{{ _sso_master_operator }}"

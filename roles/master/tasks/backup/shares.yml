@@ -24,6 +24,7 @@
     - name: Record the description of the shares
       ansible.builtin.set_fact:
         _sso_new_shares: "{{ __sso_shares.stdout | from_json }}"
+        _sso_shares_name: "{{ (__sso_shares.stdout | from_json).identity[:8] }}"
 
     - name: Copy them to the control node
       ansible.builtin.fetch:

@@ -3,13 +3,13 @@
   holdfast.sso.master_server:
     state: active
     # Activate only if the epoch is still the one that was checked. If two promotions start at the same time, only one succeeds.
-    expected_epoch: "{{ __sso_stepped_down.master.epoch | default(_sso_candidate_environment.epoch) }}"
+    expected_epoch: "{{ __sso_stepped_down.master.epoch | default(_sso_promotion.epoch) }}"
     caller: "{{ _sso_candidate_operator }}"
   become: true
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
   register: __sso_promoted
-  when: not (ansible_check_mode and (_sso_needs_restore or __sso_stepped_down is changed))
+  when: not (ansible_check_mode and (_sso_promotion.needs_restore or __sso_stepped_down is changed))
 
 - name: Record the time of the activation
   ansible.builtin.import_tasks: record_step.yml

@@ -13,3 +13,10 @@
   failed_when: false  # a later task reports this together with all other reasons
   register: __sso_candidate_look
   when: _sso_candidate in groups['sso_servers']
+
+- name: Decide what the promotion must do
+  ansible.builtin.set_fact:
+    _sso_promotion: >-
+      {{ '_preflight.promotion.plan_promotion' | holdfast.sso._decide(
+           host=_sso_candidate, groups=groups, look=__sso_candidate_look, topology=sso_topology, moved=sso_cluster_database_resource | string) }}
+  run_once: true

@@ -45,7 +45,7 @@
 - name: Record the time of the move
   ansible.builtin.import_tasks: record_step.yml
   vars:
-    _sso_step: "the cluster moved {{ _sso_moved }}"
+    _sso_step: "the cluster moved {{ _sso_promotion.resource }}"
     _sso_step_result: >-
       {{ 'would be done' if ansible_check_mode
          else 'epoch ' ~ __sso_moved.server.epoch ~ (', the master with the database' if sso_topology == 'database_cluster' else '') }}

@@ -9,7 +9,7 @@
   register: __sso_distribution
   failed_when: false  # the master is active already; the report shows servers that lag or do not answer
   changed_when: false
-  when: not ansible_check_mode and _sso_candidate_environment.current_key_id is truthy
+  when: not ansible_check_mode and _sso_promotion.key_id is truthy
 
 - name: Record the time of the distribution
   ansible.builtin.import_tasks: record_step.yml

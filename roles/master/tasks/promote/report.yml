@@ -9,6 +9,8 @@
 - name: Fail if a server that answers cannot encrypt and decrypt
   holdfast.sso.refuse:
     heading: "{{ _sso_candidate }} is the master, but these servers do not encrypt and decrypt. See `systemctl status ssod` there"
-    reasons: "{{ _sso_unproved }}"
+    reasons: >-
+      {{ ([] if __sso_proof.server is defined else [_sso_candidate ~ ': ' ~ __sso_proof.msg])
+         + (__sso_candidate_look | holdfast.sso.server_states(proof=__sso_proof)).unproved }}
   run_once: true
   when: not ansible_check_mode

@@ -19,5 +19,5 @@
 - name: Record the time of the restore
   ansible.builtin.import_tasks: record_step.yml
   vars:
-    _sso_step: "restored {{ _sso_restore_file | basename }}"
+    _sso_step: "restored {{ _sso_chosen_backup.file | basename }}"
     _sso_step_result: "{{ 'would be done' if ansible_check_mode else __sso_restored.restored.current_key_id }}"

@@ -2,23 +2,23 @@
 - name: Step down the old master
   holdfast.sso.master_server:
     state: inactive
-    caller: "{{ hostvars[_sso_old_master].sso_operator | default(sso_operator) }}"
+    caller: "{{ hostvars[_sso_promotion.old_master].sso_operator | default(sso_operator) }}"
   become: true
-  delegate_to: "{{ _sso_old_master or _sso_candidate }}"  # Ansible reports an empty name even if it skips the task
+  delegate_to: "{{ _sso_promotion.old_master or _sso_candidate }}"  # Ansible reports an empty name even if it skips the task
   run_once: true
   register: __sso_stepped_down
   timeout: 5
   ignore_unreachable: true  # if the old master cannot step down, the new epoch overrules it
   ignore_errors: true  # if it refuses, the new epoch overrules it too; the report shows what happened
-  when: _sso_old_master_acts
+  when: _sso_promotion.old_master_acts
 
 - name: Record the time of stepping down
   ansible.builtin.import_tasks: record_step.yml
   vars:
-    _sso_step: "stepped down {{ _sso_old_master or 'nobody' }}"
+    _sso_step: "stepped down {{ _sso_promotion.old_master or 'nobody' }}"
     _sso_step_result: >-
-      {{ 'there was no master' if not _sso_old_master
-         else 'it does not act; the new epoch overrules it' if not _sso_old_master_acts
+      {{ 'there was no master' if not _sso_promotion.old_master
+         else 'it does not act; the new epoch overrules it' if not _sso_promotion.old_master_acts
          else 'would be done' if ansible_check_mode
          else 'done' if __sso_stepped_down.master is defined
          else 'it refused; the new epoch overrules it' }}

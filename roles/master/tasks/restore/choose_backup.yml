@@ -1,8 +1,9 @@
 ---
 - name: Record which backup will be restored
   ansible.builtin.set_fact:
-    _sso_restore_file: "{{ sso_restore_file | default(_sso_newest.path | default(''), true) | holdfast.sso.full_path }}"
-    _sso_restore_protection: "{{ sso_restore_protection | default(_sso_newest.protection | default('passphrase'), true) }}"
-  vars:
-    _sso_newest: "{{ _sso_backup_dir | holdfast.sso.kept_backups(_sso_wanted_key_id) | last | default({}) }}"
+    _sso_chosen_backup: >-
+      {{ '_master.restore.choose_backup' | holdfast.sso._decide(
+           key_id=_sso_wanted_key_id, directory=_sso_backup_dir, file=sso_restore_file | default('', true) | holdfast.sso.full_path,
+           protection=sso_restore_protection | default('', true), passphrase_file=sso_backup_passphrase_file,
+           share_files=sso_backup_share_files | holdfast.sso.as_list, identity_file=sso_backup_identity_file | default('', true)) }}
   run_once: true

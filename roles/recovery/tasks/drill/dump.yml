@@ -23,19 +23,9 @@
 - name: Check the files
   ansible.builtin.set_fact:
     _sso_faults: >-
-      {%- set faults = [] -%}
-      {%- for file in __sso_drilled.results -%}
-      {%- set wanted = [_sso_manifest.database.sha256, _sso_manifest.secret.sha256, _sso_secret.sha256][loop.index0] -%}
-      {%- if not file.stat.exists -%}
-      {%- set _ = faults.append(file.item ~ ' is missing') -%}
-      {%- elif file.stat.checksum != wanted -%}
-      {%- set _ = faults.append(file.item ~ ' is not what was written there: its SHA-256 is ' ~ file.stat.checksum ~ ', and was ' ~ wanted) -%}
-      {%- endif -%}
-      {%- endfor -%}
-      {%- if _sso_openers_missing -%}
-      {%- set _ = faults.append(_sso_openers_next) -%}
-      {%- endif -%}
-      {{ faults }}
+      {{ '_drill.file_errors' | holdfast.sso._decide(
+           found=__sso_drilled.results, checksums=[_sso_manifest.database.sha256, _sso_manifest.secret.sha256, _sso_secret.sha256],
+           opener_error=_sso_opener.error) }}
 
 - name: Prove that the newest backup opens the newest dump
   ansible.builtin.include_tasks: proof/dump.yml

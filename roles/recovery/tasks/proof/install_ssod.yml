@@ -2,7 +2,7 @@
 - name: Install ssod in the scratch place
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: install
+    tasks_from: install/main
   vars:
     _sso_root: "{{ _sso_scratch }}/ssod"
     _sso_current: "{{ _sso_scratch }}/ssod/current"

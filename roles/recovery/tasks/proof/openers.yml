@@ -4,7 +4,7 @@
     src: "{{ item.0 }}"
     dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
     owner: root
-  loop: "{{ _sso_opener_files | zip(_sso_openers) | list }}"
+  loop: "{{ _sso_opener.files | zip(_sso_openers) | list }}"
   loop_control:
     label: "{{ item.1 }}"
   vars:

@@ -12,9 +12,10 @@
   ansible.builtin.shell: >-
     cat {{ _sso_proof_input | ansible.builtin.quote }} | {{ _sso_in_unit | map('ansible.builtin.quote') | join(' ') }}
     /usr/bin/python3 -I {{ _sso_scratch }}/sso-prove {{ _sso_proved_engine }} {{ _sso_prover }}
-    {{ _sso_opener }} {{ sso_drill_sample | int }}
+    --{{ _sso_opener.kind }}-file {{ sso_drill_sample | int }}
   vars:
     _sso_unit_properties: "{{ _sso_proof_limits }}"
+    _sso_proof_input: "{{ _sso_fetched.file if _sso_proved_engine == 'snapshot' else _sso_scratch ~ '/dump' }}"
   register: __sso_proof_run
   changed_when: false
   failed_when: false  # the caller evaluates the result

@@ -52,12 +52,12 @@
 
     - name: Record why it cannot be opened
       ansible.builtin.set_fact:
-        _sso_proof: "{{ {'missing': _sso_openers_next} if _sso_fetched else {'refused': __sso_snapshot_fetch.stderr} }}"
-      when: _sso_fetched is falsy or _sso_openers_missing is truthy
+        _sso_proof: "{{ {'missing': _sso_opener.error} if _sso_fetched else {'refused': __sso_snapshot_fetch.stderr} }}"
+      when: _sso_fetched is falsy or _sso_opener.error != ''
 
     - name: Unpack the snapshot, and open its values
       ansible.builtin.include_tasks: proof/run.yml
-      when: _sso_fetched is truthy and not _sso_openers_missing
+      when: _sso_fetched is truthy and _sso_opener.error == ''
 
     - name: Keep its files on the control node
       ansible.builtin.include_tasks: fetch_files.yml

@@ -23,7 +23,7 @@
           - "{{ '' if _sso_proved_engine else _sso_restore_dump ~ ' is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database' }}"
           - "{{ '' if _sso_proved_secret is file else 'there is no backup of the master secret: name one with -e sso_recover_secret=FILE' }}"
           - "{{ '' if _sso_proving_host in ansible_play_hosts else 'sso_drill_host must be a host of this environment that answers' }}"
-          - "{{ _sso_openers_next if _sso_openers_missing else '' }}"
+          - "{{ _sso_opener.error }}"
       run_once: true
 
     - name: Install PostgreSQL, which reads its dumps

@@ -68,7 +68,7 @@
 - name: Let ssod use the restored database
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: use_restored_database
+    tasks_from: run/use_restored_database
   vars:
     _sso_min_epoch: "{{ _sso_restored.min_epoch }}"
 
@@ -84,7 +84,7 @@
   ansible.builtin.include_role:
     name: holdfast.sso.master
     tasks_from: restore
-  loop: "{{ _sso_backups | holdfast.sso._backups_to_restore(_sso_needed, __sso_filled.server.held_key_ids) }}"
+  loop: "{{ '_restore.plan.choose_backups' | holdfast.sso._decide(backups=_sso_backups, needed=_sso_needed, held=__sso_filled.server.held_key_ids) }}"
   loop_control:
     loop_var: _sso_backup
     label: "{{ _sso_backup.path }}"

@@ -4,7 +4,7 @@
   ansible.builtin.include_role:
     name: holdfast.sso.server
     tasks_from: "{{ _sso_enrolment_step }}"
-  loop: [find_signer, enrol_elsewhere]
+  loop: [enrol/find_signer, enrol/elsewhere]
   loop_control:
     loop_var: _sso_enrolment_step
   vars:

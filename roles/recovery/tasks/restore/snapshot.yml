@@ -4,8 +4,9 @@
   when: inventory_hostname in _sso_restore.snapshot_hosts and sso_snapshot | holdfast.sso.full_path is not file
   vars:
     _sso_sources: >-
-      {{ sso_snapshot_places | default([]) | holdfast.sso.snapshot_places | map(attribute='path')
-         | holdfast.sso._snapshot_sources(sso_snapshot, inventory_hostname == _sso_restore.server) }}
+      {{ '_restore.snapshot.snapshot_sources' | holdfast.sso._decide(
+           places=sso_snapshot_places | default([]) | holdfast.sso.snapshot_places | map(attribute='path'), wanted=sso_snapshot,
+           reads_remotes=inventory_hostname == _sso_restore.server) }}
     _sso_needs_rclone: "{{ _sso_sources | reject('abs') | length > 0 }}"
   block:
     - name: Make sure that there is a suitable ssod
@@ -30,7 +31,8 @@
 - name: Choose the snapshot
   ansible.builtin.set_fact:
     _sso_chosen: >-
-      {{ dict(_sso_listing | map(attribute='inventory_hostname') | zip(_sso_lists)) | holdfast.sso._snapshot_to_restore(sso_snapshot, _sso_restore) }}
+      {{ '_restore.snapshot.choose_snapshot' | holdfast.sso._decide(
+           found=dict(_sso_listing | map(attribute='inventory_hostname') | zip(_sso_lists)), wanted=sso_snapshot, plan=_sso_restore) }}
     _sso_bad_copies: []
   vars:
     _sso_listing: "{{ _sso_restore.snapshot_hosts | map('extract', hostvars) | selectattr('__sso_listed.stdout', 'defined') }}"

@@ -2,7 +2,7 @@
 - name: Adopt the rows that are not signed, or only list them
   holdfast.sso.rights_adoption:
     servers: "{{ groups['sso_servers'] }}"
-    caller: "{{ _sso_signer_operator }}"
+    caller: "{{ hostvars[_sso_signer].sso_operator | default(sso_operator) }}"
   become: true
   delegate_to: "{{ _sso_signer }}"
   vars:

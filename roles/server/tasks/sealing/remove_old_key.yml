@@ -34,7 +34,7 @@
     group: root
     mode: "0644"
   vars:
-    _sso_sealing_left: []
+    _sso_drops_old_keys: true
 
 - name: Make systemd read the change
   ansible.builtin.systemd_service:

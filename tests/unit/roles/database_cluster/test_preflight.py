@@ -20,7 +20,6 @@ MEMBERS: dict[str, object] = {"n1": {}, "n2": {}, "n3": {}}
 
 def run(directory: pathlib.Path, hosts: object, play: dict[str, object], *arguments: str) -> subprocess.CompletedProcess[str]:
     (directory / "hosts.json").write_text(json.dumps(hosts))
-    (directory / "templates").symlink_to(ROLE / "templates")
     (directory / "play.json").write_text(json.dumps([{"hosts": "sso_database", "gather_facts": False, **play}]))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", *arguments]
     return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)

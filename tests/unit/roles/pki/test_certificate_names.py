@@ -14,7 +14,6 @@ import typing as t
 
 import pytest
 
-ROOT = pathlib.Path(__file__).resolve().parents[4]
 SERVER = {"sso_certificate_directory": "/etc/ssod/tls", "sso_certificate_takes_crl": False}
 POSTGRESQL = {"sso_certificate_directory": "/etc/postgresql/tls", "sso_certificate_takes_crl": True}
 HOSTS: dict[str, dict[str, t.Any]] = {
@@ -28,15 +27,14 @@ HOSTS: dict[str, dict[str, t.Any]] = {
 @pytest.mark.slow
 def test_a_certificate_has_the_address_for_ssh_and_the_one_for_others(tmp_path: pathlib.Path) -> None:
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": HOSTS}, "sso_monitoring": {"hosts": {"m1": {}}}}))
-    content = "{{ {'names': _sso_certificate_sans, 'reached_at': _sso_certificate_reached_at} | to_json }}"
+    content = "{{ {'names': _sso_certificate_names, 'reached_at': _sso_own_files.requirements.reached_at} | to_json }}"
     copy = {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}.json"}}
     play = {
         "hosts": "all",
         "connection": "local",
         "gather_facts": False,
         "vars": {"ansible_python_interpreter": sys.executable, "sso_certificate_names": []},
-        "vars_files": [str(ROOT / "roles/pki/vars/main.yml")],
-        "tasks": [copy],
+        "tasks": [{"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "preflight"}}, copy],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", str(tmp_path / "hosts.json"), str(tmp_path / "play.json")]

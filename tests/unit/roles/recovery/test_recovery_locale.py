@@ -23,13 +23,13 @@ def test_the_recovered_database_has_the_collation_c(tmp_path: pathlib.Path) -> N
     # Before this, the role database has made an empty database named sso.
     hosts = {name: {"__sso_database_state": {"cluster": CLUSTER | {"version": name[2:]}, "databases": ["postgres", "sso"]}} for name in ("pg14", "pg15")}
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
-    copy = {"ansible.builtin.copy": {"content": "{{ _sso_engines.postgresql.restore }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}
+    copy = {"ansible.builtin.copy": {"content": "{{ _sso_engine.restore }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}
     play = {
         "hosts": "all",
         "connection": "local",
         "gather_facts": False,
         "vars": {"ansible_python_interpreter": sys.executable},
-        "vars_files": [str(ROLES / "database/vars/main.yml"), str(ROLES / "recovery/vars/main.yml")],
+        "vars_files": [str(ROLES / f"{name}.yml") for name in ("database/vars/main", "recovery/vars/main", "recovery/vars/engines/postgresql")],
         "tasks": [copy],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))

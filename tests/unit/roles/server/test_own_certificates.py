@@ -38,7 +38,8 @@ def test_a_run_on_one_server_reaches_all_that_answer(tmp_path: pathlib.Path) -> 
     dead_ssh.write_text("#!/bin/sh\nexit 255\n")
     dead_ssh.chmod(0o755)
     inventory = {"sso_servers": {"hosts": {"m1": LOCAL, "s1": LOCAL, "down": {"ansible_ssh_executable": str(dead_ssh)}}}}
-    play = {"hosts": "s1", "any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": {"name": "holdfast.sso.server", "tasks_from": "keys"}}]}
+    role = {"name": "holdfast.sso.server", "tasks_from": "configure/server_keys"}
+    play = {"hosts": "s1", "any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": role}]}
     variables = json.dumps({"sso_certificate_source": "files", "_sso_etc": f"{tmp_path}/{{{{ item }}}}"})
 
     code, output = run(tmp_path, inventory, play, "-e", variables)
@@ -59,7 +60,7 @@ def test_postgresql_beside_ssod_needs_another_key(tmp_path: pathlib.Path) -> Non
     inventory = {"sso_servers": {"hosts": servers}, "sso_database": {"hosts": {"db1": {}}}, "all": {"vars": files | LOCAL}}
     tasks = [
         {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "preflight"}},
-        {"ansible.builtin.debug": {"msg": "{{ inventory_hostname }} takes {{ _sso_certificate_sources.key }}"}},
+        {"ansible.builtin.debug": {"msg": "{{ inventory_hostname }} takes {{ _sso_own_files.sources.key }}"}},
     ]
     output = run(tmp_path, inventory, {"hosts": "all", "tasks": tasks}, "-e", "sso_certificate_directory=/etc/postgresql/tls")[1]
     for expected in ("shared also runs ssod", "same also runs ssod", "apart takes /b.key", "db1 takes /a.key"):

@@ -27,7 +27,7 @@ def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **va
     variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_host": HOST}
     inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
     (directory / "hosts.json").write_text(json.dumps(inventory))
-    role = {"name": "holdfast.sso.server", "tasks_from": "check_inventory"}
+    role = {"name": "holdfast.sso.server", "tasks_from": "check/inventory"}
     play = {"hosts": "all", "gather_facts": False, "vars": {"ansible_facts": FACTS}, "tasks": [{"name": "Check", "ansible.builtin.include_role": role}]}
     (directory / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", str(directory / "hosts.json"), str(directory / "play.json")]

@@ -35,7 +35,7 @@ def test_ssod_gets_the_python_that_its_wheels_are_for(tmp_path: pathlib.Path) ->
         "_sso_home": f"{tmp_path}/ssod",
         "_sso_wheels": {"archive": f"{tmp_path}/wheelhouse.tar", "sha256": "ab"},
     }
-    role = {"name": "holdfast.sso.server", "tasks_from": "venv"}
+    role = {"name": "holdfast.sso.server", "tasks_from": "install/venv"}
     play = {
         "hosts": "all",
         "gather_facts": False,

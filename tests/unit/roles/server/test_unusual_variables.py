@@ -31,7 +31,7 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "sso_database": {"hosts": {"db1": {}}},
     }
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-    task = yaml.safe_load((ROLES_DIR / "server/tasks/check_inventory.yml").read_text(encoding="utf-8"))[0]
+    task = yaml.safe_load((ROLES_DIR / "server/tasks/check/host.yml").read_text(encoding="utf-8"))[0]
     content = "{{ _sso_server_errors | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES_DIR / "server/templates/ssod.toml.j2")
     play = {
         "hosts": "sso_servers",

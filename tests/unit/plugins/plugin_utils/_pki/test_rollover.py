@@ -9,7 +9,7 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.ca_rotation import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import ca_step_is_due
 
 ca_step_errors = FilterModule().filters()["ca_step_errors"]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.preflight import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
 
 environment_errors = FilterModule().filters()["environment_errors"]
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.promotion import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
 
 FILTERS = FilterModule().filters()
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2", "m3"], "sso_servers": ["m1", "m2", "m3", "s1"]}

@@ -11,7 +11,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.preflight import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import secret_backups
 
 recovery_errors = FilterModule().filters()["recovery_errors"]

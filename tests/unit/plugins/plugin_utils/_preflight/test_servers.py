@@ -13,9 +13,9 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers im
     addition_errors,
     environment_summary,
     removal_errors,
-    restart_order,
     server_states,
 )
+from ansible_collections.holdfast.sso.plugins.plugin_utils._server.restart import restart_order
 
 GROUPS = {"sso_servers": ["m1", "m2", "s1", "new"], "sso_master": ["m1"], "sso_standbys": ["m2"]}
 ENROLLED = ("m1", "m2", "s1")

@@ -43,17 +43,17 @@ def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.A
     ("found", "steps"),
     [
         (state(), []),
-        (state(schema_fits=False), ["migrate"]),
-        (state(schema_fits=None), ["migrate"]),
-        (state(signed=False), ["enrol"]),
-        (state(accounts={"ssod": [], "root": []}), ["identity"]),
-        (state(unit=UNIT | {"is_enabled": False}), ["start"]),
-        (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}}), ["packages"]),
+        (state(schema_fits=False), ["version/migrate"]),
+        (state(schema_fits=None), ["version/migrate"]),
+        (state(signed=False), ["enrol/here"]),
+        (state(accounts={"ssod": [], "root": []}), ["install/user"]),
+        (state(unit=UNIT | {"is_enabled": False}), ["run/start"]),
+        (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}}), ["install/packages"]),
         (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}, "pythons": ["3.9", "3.13"]}), []),
         # Runs that were interrupted: during the installation, and between the configuration and the restart.
-        (state(builds={BUILD: ""}), ["venv", "migrate", "restart/outdated", "enrol"]),
-        (state(unit=UNIT | {"stale": ["start"]}), ["migrate", "restart/outdated", "enrol"]),
-        (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["prune"]),
+        (state(builds={BUILD: ""}), ["install/venv", "version/migrate", "run/restart", "enrol/here"]),
+        (state(unit=UNIT | {"stale": ["start"]}), ["version/migrate", "run/restart", "enrol/here"]),
+        (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["version/prune"]),
     ],
 )
 def test_only_steps_with_work_are_planned(found: dict[str, t.Any], steps: list[str]) -> None:
@@ -68,22 +68,25 @@ def test_check_mode_stops_on_a_host_that_has_ssod_but_no_configuration() -> None
 
 def test_changed_configuration_is_written_and_needs_a_restart() -> None:
     plan = plans(state(), "other text")[1]
-    assert (plan["files"], plan["changed"], "restart/outdated" in plan["steps"]) == ([CONFIG], True, True)
+    assert (plan["files"], plan["changed"], "run/restart" in plan["steps"]) == ([CONFIG], True, True)
 
 
 def test_failing_server_is_checked_again_because_it_may_start_before_its_new_configuration_is_written() -> None:
     plan = plans(state(unit=UNIT | {"is_active": False}), "other text")[1]
-    assert plan["steps"] == ["configure", "migrate", "start", "restart/outdated", "enrol"]
+    assert plan["steps"] == ["configure/files", "version/migrate", "run/start", "run/restart", "enrol/here"]
 
 
 def test_new_version_gets_its_own_configuration_and_is_tested_first() -> None:
     plan = plans(state(current="0.1.0"))[1]
     assert [each["dest"] for each in plan["files"]] == ["/ssod.toml.next"]
-    assert plan["steps"] == ["configure", "check_version", "migrate", "restart/outdated", "enrol"]
+    assert plan["steps"] == ["configure/files", "version/check", "version/migrate", "run/restart", "enrol/here"]
 
 
 def test_all_hosts_get_one_list_in_one_order() -> None:
-    hostvars = {"a": {"plan": {"steps": ["find_signer", "enrol"]}}, "b": {"plan": {"steps": ["configure", "enrol"]}}}
-    steps = server_steps(["a", "b"], hostvars, "plan")
-    assert [(each["file"], each["hosts"]) for each in steps] == [("configure.yml", ["b"]), ("find_signer.yml", ["a", "b"]), ("enrol.yml", ["a", "b"])]
-    assert [each["file"] for each in server_steps(["a", "b"], hostvars, "plan", has_signer=False)] == ["configure.yml", "enrol.yml"]
+    hostvars = {"a": {"plan": {"steps": ["enrol/find_signer", "enrol/here"]}}, "b": {"plan": {"steps": ["configure/files", "enrol/here"]}}}
+    order = ["configure/files", "run/start", "enrol/find_signer", "enrol/here"]
+    steps = server_steps(["a", "b"], hostvars, "plan", order=order)
+    assert [each["file"] for each in steps] == ["configure/files.yml", "enrol/find_signer.yml", "enrol/here.yml"]
+    assert [each["hosts"] for each in steps] == [["b"], ["a", "b"], ["a", "b"]]
+    steps = server_steps(["a", "b"], hostvars, "plan", has_signer=False, order=order)
+    assert [each["file"] for each in steps] == ["configure/files.yml", "enrol/here.yml"]

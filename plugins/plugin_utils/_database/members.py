@@ -1,0 +1,42 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whose data a new database cluster keeps, and which members are restarted."""
+
+from __future__ import annotations
+
+import typing as t
+
+HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
+
+
+def _read_states(members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.Sequence[str]]:
+    """The words that tasks/gather_data_state.yml of the role database_cluster has printed on each member."""
+    return {name: hostvars[name]["__sso_copy"].get("stdout_lines", ()) for name in members}
+
+
+def plan_data(*, members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.Any]:
+    """
+    is_formed       whether Pacemaker runs the database already
+    with_databases  the members whose data would be lost if they got a copy
+    origin          the member that the others copy: one with databases, else one with the login for replication. Never a standby
+    lowered         the primary, if it waits for lower settings, or "". It must restart first and keep its role, because a standby does not
+                    start with lower settings than the running primary has
+    """
+    states = _read_states(members, hostvars)
+    origins = [name for name in members if "standby" not in states[name]]
+    return {
+        "is_formed": any(hostvars[name]["__sso_in_cib"].get("rc") == 0 for name in members),
+        "with_databases": [name for name in origins if "databases" in states[name]],
+        "origin": min(origins, key=lambda name: ("databases" not in states[name], "replicator" not in states[name]), default=members[0]),
+        "lowered": next((name for name in members if {"primary", "restart", "lowered"} <= set(states[name])), ""),
+    }
+
+
+def order_restarts(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:
+    """The members with old settings. Standbys come first, so that the primary's role can move to one with the new settings."""
+    outdated = [name for name, state in _read_states(members, hostvars).items() if "restart" in state]
+    return sorted(outdated, key=lambda name: hostvars[name]["__sso_role"].get("stdout") == "primary")

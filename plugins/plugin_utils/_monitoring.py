@@ -1,0 +1,69 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whether the role monitoring may run, and what Prometheus and Alertmanager connect to."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+
+HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
+
+
+def find_errors(*, name: str, directory: str, configured_by_others: t.Sequence[str], missing_user: str, unknown_addresses: t.Sequence[str]) -> list[str]:
+    """`configured_by_others` are the signs of somebody else's Prometheus on the host `name`, which the role would replace."""
+    errors = []
+    if configured_by_others:
+        errors.append(
+            f"{name} has a Prometheus or Alertmanager that somebody has configured, and this role would replace that configuration: set"
+            f" sso_monitoring_install to false, and include {directory}/rules.yml and scrape.yml in it (docs/operations/monitoring.md)."
+            f" Found there: {'; '.join(map(str.strip, configured_by_others))}"
+        )
+    if missing_user:
+        errors.append(
+            f"{name} has no user {missing_user}, which must read the key of its certificate: create the user there (useradd --system"
+            f" --user-group {missing_user}), and let your Prometheus run as this user, also in a container"
+        )
+    if unknown_addresses:
+        errors.append(
+            f"the addresses of these hosts come from facts that could not be read: {', '.join(unknown_addresses)}. Bring the hosts back, or write"
+            " their addresses into the inventory, then run this again"
+        )
+    return errors
+
+
+def list_targets(*, servers: t.Sequence[str], hostvars: HostVars, environment: str) -> list[dict[str, t.Any]]:
+    """Every server, with the address that the other servers use. Its certificate contains that address."""
+
+    def address(name: str) -> str:
+        host = hostvars[name]
+        return str(host["sso_address"] if "sso_address" in host else host_port(host.get("ansible_host", name), int(host.get("sso_port", 7443))))
+
+    return [{"targets": [address(name)], "labels": {"environment": environment, "server": name}} for name in sorted(servers)]
+
+
+def list_webhooks(*, listeners: t.Sequence[str], hostvars: HostVars, tls: str) -> list[dict[str, t.Any]]:
+    """How Alertmanager notifies the control nodes that run the rulebook. `tls` is the directory with its certificate."""
+
+    def url(name: str) -> str:
+        host = hostvars[name]
+        address = host["sso_event_address"] if "sso_event_address" in host else host.get("ansible_host", name)
+        return f"https://{host_port(address, int(host.get('sso_event_port', 5005)))}/alerts"
+
+    files = {"ca_file": f"{tls}/ca.pem", "cert_file": f"{tls}/server.pem", "key_file": f"{tls}/server.key"}
+    return [{"url": url(name), "http_config": {"tls_config": files}} for name in listeners]
+
+
+def list_unreached(*, servers: t.Sequence[str], targets: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
+    """Each server that Prometheus does not reach, with its address and the error. `targets` are Prometheus's active ones."""
+    found = {name: next((each for each in targets if each["labels"].get("server") == name), {}) for name in sorted(servers)}
+    return [
+        f"{name} ({target.get('scrapeUrl', 'no target yet')}): {target.get('lastError') or 'not asked yet'}"
+        for name, target in found.items()
+        if target.get("health") != "up"
+    ]

@@ -1,0 +1,27 @@
+---
+- name: Check the distribution of each host, and the variables of each server
+  ansible.builtin.import_tasks: check/host.yml
+
+- name: Refuse an inventory that contradicts itself, the hosts or the SSO database
+  holdfast.sso.refuse:
+    heading: refused, and nothing was changed
+    reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors }}"
+    warnings: >-
+      {{ _sso_host_problems.warnings + '_preflight.new_environment.new_environment_warnings' | holdfast.sso._decide(
+           groups=groups, parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
+  vars:
+    _sso_host_problems: "{{ '_server.checks.collect_problems' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
+    _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
+    _sso_others: "{{ _sso_asked_others | default([]) | selectattr('host', 'defined') }}"
+    _sso_parts_by_host: >-
+      {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_checked.parts')))
+         | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
+    _sso_environment_errors: >-
+      {{ groups | holdfast.sso.environment_errors(
+           looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
+           sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
+           silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),
+           may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database,
+           topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
+           managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}
+  run_once: true

@@ -1,0 +1,71 @@
+---
+# Gives every server the list of the keys that ssod uses. It also visits the servers that are not in this play, because they must know a new
+# key before its owner uses it. ssod reads the list by itself when it meets an unknown key.
+- name: Read the certificate and the list of keys of each server
+  ansible.builtin.command:
+    argv: [cat, "{{ _sso_etc }}/tls/server.pem", "{{ _sso_server_keys_file }}"]
+  delegate_to: "{{ item }}"
+  loop: "{{ groups['sso_servers'] }}"
+  run_once: true
+  register: __sso_server_files
+  ignore_unreachable: true
+  ignore_errors: true  # otherwise a dead host would end the play
+  failed_when: false  # a new server has neither file
+  changed_when: false
+  check_mode: false
+
+- name: Read the certificates of PostgreSQL and Prometheus
+  ansible.builtin.command:
+    argv: [cat, /etc/postgresql/tls/server.pem, "{{ hostvars[item].sso_monitoring_directory | default('/etc/prometheus/holdfast') }}/tls/server.pem"]
+  delegate_to: "{{ item }}"
+  loop: "{{ (groups['sso_database'] | default([]) + groups['sso_monitoring'] | default([])) | unique }}"
+  run_once: true
+  register: __sso_service_files
+  ignore_unreachable: true
+  ignore_errors: true  # otherwise a dead host would end the play
+  failed_when: false  # most hosts have only one of the files
+  changed_when: false
+  check_mode: false
+
+# A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
+- name: Decide which servers need a new list of keys
+  ansible.builtin.set_fact:
+    _sso_server_keys: "{{ _sso_of_servers | holdfast.sso.server_keys_plan(services=_sso_of_services, needs_list=_sso_is_own or _sso_issued) }}"
+  vars:
+    _sso_of_servers: "{{ dict(groups['sso_servers'] | zip(__sso_server_files.results | map(attribute='stdout', default=''))) }}"
+    _sso_of_services: "{{ dict(__sso_service_files.results | map(attribute='item') | zip(__sso_service_files.results | map(attribute='stdout', default=''))) }}"
+    _sso_is_own: "{{ sso_certificate_source | default('environment_ca') == 'files' }}"
+    _sso_issued: "{{ true in ansible_play_hosts | map('extract', hostvars) | map(attribute='__sso_signed.changed', default=false) }}"
+  run_once: true
+
+- name: Refuse a key that ssod shares with another service
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_server_keys.errors }}"
+  run_once: true
+  # Check mode has not installed the new certificates.
+  when: not ansible_check_mode
+
+- name: Give each server the list of keys
+  ansible.builtin.copy:
+    content: "{{ _sso_server_keys.content }}"
+    dest: "{{ _sso_server_keys_file }}"
+    mode: "0644"
+  delegate_to: "{{ item }}"
+  loop: "{{ _sso_server_keys.outdated if _sso_server_keys.content else [] }}"
+  run_once: true
+
+- name: Remove the list of keys when every certificate says that it is for ssod
+  ansible.builtin.file:
+    path: "{{ _sso_server_keys_file }}"
+    state: absent
+  delegate_to: "{{ item }}"
+  loop: "{{ [] if _sso_server_keys.content else _sso_server_keys.outdated }}"
+  run_once: true
+
+- name: Name the servers that lack the new list of keys
+  ansible.builtin.debug:
+    msg: >-
+      {{ _sso_server_keys.missed | join(', ') }} did not get the list of keys, and would refuse a server with a new key: run
+      renew_certificates.yml when it is back
+  run_once: true
+  when: _sso_server_keys.outdated | length > 0 and _sso_server_keys.missed | length > 0 and not ansible_check_mode

@@ -1,0 +1,17 @@
+---
+- name: Open the port of ssod in firewalld
+  holdfast.sso.firewalld_service:
+    name: holdfast-ssod
+    ports: ["{{ sso_listen | split(':') | last }}/tcp"]
+    zone: "{{ sso_firewalld_zone }}"
+  when: sso_firewalld_zone != '' and (not _sso_is_added or inventory_hostname == sso_new_server)
+
+# The first test has left out the hosts whose firewalld was still to be opened.
+- name: Test the ports again
+  ansible.builtin.include_tasks: check/platform.yml
+  vars:
+    _sso_tests_ports: true
+    _sso_running_servers: "{{ _sso_servers_of_addition | default(ansible_play_hosts) }}"
+    _sso_firewalls_are_open: true
+    _sso_heading: refused before ssod depends on these ports
+  when: not ansible_check_mode

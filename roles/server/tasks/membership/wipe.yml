@@ -1,0 +1,69 @@
+---
+# Runs on the removed server. It deletes everything that the server needs to act as a part of the environment. The audit log, the backups
+# and the snapshots in the directories of sso_snapshot_places are kept.
+- name: Check whether this host can be wiped
+  ansible.builtin.command:
+    argv: ["true"]
+  ignore_unreachable: true
+  ignore_errors: true  # otherwise a dead host would end the play
+  changed_when: false
+  check_mode: false
+  timeout: 15
+  register: __sso_wipe
+
+- name: Wipe the server
+  when: not (__sso_wipe.unreachable | default(false)) and __sso_wipe is not failed
+  block:
+    - name: Check whether ssod is installed
+      ansible.builtin.stat:
+        path: /etc/systemd/system/ssod.service
+        get_checksum: false
+      register: __sso_unit
+
+    - name: Stop ssod, and disable it
+      ansible.builtin.systemd_service:
+        name: ssod.service
+        state: stopped
+        enabled: false
+      when: __sso_unit.stat.exists
+
+    - name: Stop installing renewed certificates
+      ansible.builtin.include_role:
+        name: holdfast.sso.pki
+        tasks_from: renewal_remove
+
+    - name: Overwrite the secret files
+      ansible.builtin.command:
+        argv: [shred, --remove, "{{ item }}"]
+        removes: "{{ item }}"
+      loop: >-
+        {{ [_sso_state ~ '/keyring.sealed', _sso_sealing_file, _sso_sealing_pin, _sso_etc ~ '/tls/server.key', _sso_rclone_config, _sso_snapshot_key]
+           + _sso_sealing_keys }}
+
+    - name: Overwrite the local copy
+      ansible.builtin.command:
+        argv: [find, "{{ _sso_state }}", -maxdepth, "1", -name, "local-copy-*", -exec, shred, --remove, "{}", +]
+        removes: "{{ _sso_state }}/local-copy-*"
+
+    - name: Overwrite the files of rclone
+      ansible.builtin.command:
+        argv: [find, "{{ _sso_rclone_directory }}", -type, f, -exec, shred, --remove, "{}", +]
+        removes: "{{ _sso_rclone_directory }}"
+
+    - name: Remove state, configuration and certificate
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop:
+        - "{{ _sso_state }}"
+        - "{{ _sso_etc }}"
+        - /etc/systemd/system/ssod.service
+        - "{{ _sso_sealing_dropin | dirname }}"
+        - "{{ _sso_logrotate }}"
+        - "{{ _sso_fingerprints.start.stamp }}"
+        - "{{ _sso_fingerprints.reload.stamp }}"
+
+    - name: Make systemd forget the unit
+      ansible.builtin.systemd_service:
+        daemon_reload: true
+      when: __sso_unit.stat.exists

@@ -1,0 +1,50 @@
+---
+# A server without a sealed copy usually has the keyring only in memory. While the master is lost, it could not get the keyring again after
+# a restart.
+- name: Ask the servers for their state before one is restarted
+  holdfast.sso.server_info:
+    caller: "{{ sso_operator }}"
+  become: true
+  register: __sso_before
+  # A server that does not answer serves nobody, so it has nothing to lose.
+  failed_when: false
+  when: inventory_hostname in _sso_outdated
+
+- name: Record which servers would have a keyring after a start without the master
+  ansible.builtin.set_fact:
+    # ssod keeps and opens a sealed copy only if sso_may_become_master is true. So both the old and the new value must be true.
+    _sso_keeps_copy: >-
+      {{ _sso_server.may_become_master | default(false) and sso_may_become_master | bool
+         and _sso_server.sealed_key_id | default('', true) == _sso_server.key_id | default(none) }}
+    # After a restore, only the new database names the master. A server must restart to reach it.
+    _sso_finds_master: "{{ _sso_restored_master is defined and not __sso_before.database.reachable | default(false) }}"
+  vars:
+    _sso_server: "{{ __sso_before.server | default({}) }}"
+  when: inventory_hostname in _sso_outdated
+
+- name: Refuse to restart a server that would lose its only keyring
+  holdfast.sso.refuse:
+    reasons: >-
+      new settings or a new version wait for a restart of ssod, and no server was restarted: {{ inventory_hostname }} cannot reach the
+      master ({{ _sso_server.master | default('nobody', true) }}), and a restart would delete the keyring with which it decrypts.
+      Bring the master back or promote a standby first (promote_master.yml -e sso_new_master=HOST), then run this again
+  vars:
+    _sso_server: "{{ __sso_before.server | default({}) }}"
+  when:
+    - inventory_hostname in _sso_outdated and not (_sso_keeps_copy or _sso_finds_master)
+    - _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
+  any_errors_fatal: true
+
+- name: Restart one server after the other
+  ansible.builtin.include_tasks: run/restart_one.yml
+  vars:
+    _sso_restarting_operator: "{{ hostvars[_sso_restarting].sso_operator | default(sso_operator) }}"
+    # The server that pauses takeovers while the master restarts: another server of this run or, if there is none, the master itself.
+    _sso_pausing: "{{ ansible_play_batch | difference([_sso_restarting]) | first | default(_sso_restarting) }}"
+    _sso_pausing_operator: "{{ hostvars[_sso_pausing].sso_operator | default(sso_operator) }}"
+    _sso_pausing_for: "a playbook restarts {{ _sso_restarting }}"
+  # Only now is it known which of them is the master.
+  loop: "{{ _sso_outdated | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"
+  loop_control:
+    loop_var: _sso_restarting
+    label: "{{ _sso_restarting }}"

@@ -1,0 +1,21 @@
+---
+# Runs on the server that has filled the SSO database. If its ssod has found the restored database by itself, it keeps running.
+- name: Ask ssod whether it reaches the restored database
+  holdfast.sso.server_info:
+    caller: "{{ sso_operator }}"
+  register: __sso_reaching
+  failed_when: false  # ssod may be stopped, or may never have run
+
+- name: Restart ssod with the new configuration
+  when: __sso_reaching.environment.epoch | default(0) < _sso_min_epoch | int or not __sso_reaching.server.may_become_master
+  block:
+    - name: Make this version the current one
+      ansible.builtin.include_tasks: version/switch.yml
+      when: not _sso_installation.is_current
+
+    - name: Restart ssod, and start it at boot
+      ansible.builtin.systemd_service:
+        name: ssod.service
+        state: restarted
+        enabled: true
+        daemon_reload: true

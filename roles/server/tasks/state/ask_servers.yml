@@ -1,0 +1,17 @@
+---
+# Only this task waits for dead hosts. All later tasks ask only the servers that answered.
+- name: Ask every server for its state
+  holdfast.sso.server_info:
+    revocations: "{{ _sso_reads_revocations | default(false) }}"
+    caller: "{{ sso_operator }}"
+  become: true
+  ignore_unreachable: true
+  ignore_errors: true  # servers that do not answer are named, and later tasks leave them out
+  timeout: 15
+  register: __sso_info
+
+- name: Decide which server receives the changes
+  ansible.builtin.set_fact:
+    _sso_summary: >-
+      {{ _sso_infos | holdfast.sso.environment_summary(removed=sso_removed_server | default('', true), added=sso_new_server | default('', true)) }}
+  run_once: true

@@ -1,0 +1,74 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the tasks say about their decisions agrees with the Python code. A scenario would find a mistake only if it took that path."""
+
+from __future__ import annotations
+
+import importlib
+import inspect
+import pathlib
+import re
+import typing as t
+
+import jinja2
+import pytest
+import yaml
+from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+TEXTS = {
+    path: path.read_text(encoding="utf-8")
+    for pattern in ("roles/*/[dhtv]*/**/*.yml", "roles/*/templates/*", "playbooks/*.yml")
+    for path in sorted(ROOT.glob(pattern))
+}
+PRIVATE_NAME = re.compile(r"\b__?sso_\w+")
+
+
+def strings(value: object) -> t.Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, (list, dict)):
+        for each in value.values() if isinstance(value, dict) else value:
+            yield from strings(each)
+
+
+def calls() -> t.Iterator[tuple[str, list[str]]]:
+    for path, text in TEXTS.items():
+        for each in strings(yaml.safe_load(text) if path.suffix == ".yml" else text):
+            found = jinja2.Environment().parse(each).find_all(jinja2.nodes.Filter) if "holdfast.sso._decide" in each else ()
+            yield from ((call.node.value, [argument.key for argument in call.kwargs]) for call in found if call.name == "holdfast.sso._decide")
+
+
+@pytest.mark.parametrize(("function", "arguments"), list(calls()))
+def test_task_passes_the_arguments_that_its_function_takes(function: str, arguments: list[str]) -> None:
+    assert inspect.signature(find_function(function)).bind(**dict.fromkeys(arguments)).arguments.keys() == set(arguments)
+
+
+def test_every_private_variable_is_defined_and_used() -> None:
+    text = re.sub(r"(?m)^\s*#.*", "", "\n".join(TEXTS.values()))
+    definition = re.compile(r"\b(__?sso_\w+)(?=: |:$)|(?:register|loop_var|key): (__?sso_\w+)", re.MULTILINE)
+    defined = {first or second for first, second in definition.findall(text)}
+    used = set(PRIVATE_NAME.findall(definition.sub("", text)))
+    in_python = {name for path in (ROOT / "plugins").rglob("*.py") for name in PRIVATE_NAME.findall(path.read_text(encoding="utf-8"))}
+    # The task that opens a copy of a snapshot chooses the name of this fact.
+    assert used - defined == {"_sso_opened_copy"}
+    assert {name for name in defined - used - in_python if not name.startswith("__")} == set()
+
+
+@pytest.mark.parametrize(
+    ("contents", "plan"),
+    [
+        ("server/tasks/main.yml", "_server.plan.server_plan"),
+        ("server/tasks/install/main.yml", "_server.plan.install_plan"),
+        ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
+        ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
+    ],
+)
+def test_contents_list_exactly_the_steps_that_the_plan_knows(contents: str, plan: str) -> None:
+    listed = re.findall(r"(?m)^ +- ([a-z_/]+) +# \w", TEXTS[ROOT / "roles" / contents])
+    module, _dot, name = plan.rpartition(".")
+    source = inspect.getsource(getattr(importlib.import_module(f"ansible_collections.holdfast.sso.plugins.plugin_utils.{module}"), name))
+    tables = "".join(re.findall(r"(?s)(?:steps|preparation) = \{.*?\n    \}", source))
+    assert sorted(listed) == sorted(re.findall(r'(?m)^ +"([a-z_/]+)":', tables) + re.findall(r'return \["(\w+)"\]', source))
