@@ -78,6 +78,7 @@ def test_a_removed_server_is_refused_everywhere_within_a_second(fleet: Fleet) ->
             send_request(connection)
     wait_for(lambda: s2.status()["certificate"]["revoked"], "s2 knows", NOTIFIED, target=PROPAGATION_SECONDS)
     assert s2.status()["sentence"].startswith("REMOVED: this server's certificate has been revoked since 2")
+    assert [server.name for server in (*others, s2) if server.status()["removed"]] == ["s2"]
     assert "ssod_certificate_revoked 1.0" in s2.exchange("GET", "/metrics")[1].decode()
     # The other servers do not answer it, and so it does not consider itself able to encrypt.
     wait_for(lambda: not s2.status()["can_encrypt"], "s2 is detached", target=5)
@@ -92,6 +93,7 @@ def test_server_that_was_removed_while_off_is_refused_when_it_starts(fleet: Flee
     m1.ok("DELETE", "/v1/servers/s2")
     s2.start()
     wait_for(lambda: s2.status()["sentence"].startswith("REMOVED"), "s2 says so", target=10)
+    assert s2.status()["removed"]
     assert s2.status()["key_id"] is None, "it was given no keyring"
     assert refused(m2, s2.files)
 

@@ -227,6 +227,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "can_encrypt": self.state["backup"] is not None,
             "can_decrypt": bool(self.state["held"]),
             "keyring_borrowed": False,
+            "removed": False,
             "audit_problem": "",
             "memory_problem": "",
             "certificate_expires_at": "2027-11-23T12:00:00Z",

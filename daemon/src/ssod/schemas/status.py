@@ -81,6 +81,7 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     can_encrypt: bool
     can_decrypt: bool
     keyring_borrowed: bool = False
+    removed: bool = False
     audit_problem: str = ""
     memory_problem: str = ""
     certificate_expires_at: Time

@@ -121,6 +121,7 @@ class StatusReporter(ServiceBase):
                 can_encrypt=node.health.can_encrypt,
                 can_decrypt=node.health.can_decrypt,
                 keyring_borrowed=node.keyring is not None and node.keyring.decrypt_only,
+                removed=node.health.server_removed_message is not None,
                 audit_problem=node.health.audit_problem.message if node.health.audit_problem is not None else "",
                 memory_problem=node.memory.problem or "",
                 certificate_expires_at=format_timestamp(self._identity().expiry.at),
