@@ -49,13 +49,13 @@ def servers(database: Database) -> ServerRepository:
 def test_unchanged_list_of_servers_is_not_read_again(environment: EnvironmentRepository, servers: ServerRepository) -> None:
     """This also holds after the regular reports of servers, and after confirmations of the master."""
     environment.activate_master("m1", 0, None)
-    known = environment.read_snapshot()
+    known = environment.read_with_servers()
     assert [each.name for each in known.servers or ()] == ["s1"]
     for _ in range(3):
         servers.store_report("s1", REPORT, NOW)
-        assert environment.read_snapshot(known.environment.roster).servers is None
+        assert environment.read_with_servers(known.environment.roster).servers is None
         environment.confirm_mastership("m1", 1)
-        assert environment.read_snapshot(known.environment.roster).servers is None
+        assert environment.read_with_servers(known.environment.roster).servers is None
 
 
 @pytest.mark.parametrize("change", CHANGES)
@@ -63,7 +63,7 @@ def test_changed_list_of_servers_is_read_again(environment: EnvironmentRepositor
     """The roster changes in the same transaction as the list, so the next check finds the change."""
     rosters = [environment.read().roster]
     CHANGES[change](servers)
-    found = environment.read_snapshot(rosters[0])
+    found = environment.read_with_servers(rosters[0])
     assert found.servers == servers.all()
     assert found.environment.roster not in rosters
 
@@ -75,7 +75,7 @@ def test_changes_to_servers_by_an_older_version_are_noticed(
     before = environment.read().roster
     with database.transaction() as connection:
         connection.execute(text(OLDER[change]))
-    assert environment.read_snapshot(before).servers == servers.all()
+    assert environment.read_with_servers(before).servers == servers.all()
 
 
 def test_roster_never_repeats(environment: EnvironmentRepository, servers: ServerRepository) -> None:

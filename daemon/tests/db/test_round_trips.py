@@ -78,7 +78,7 @@ def test_regular_check_of_the_environment_takes_four_queries(database: Database,
 
     def selects(roster: str | None) -> list[str]:
         # without the check whether the connection still works
-        return [each for each in statements(log, lambda: environment.read_snapshot(roster)) if "SELECT" in each]
+        return [each for each in statements(log, lambda: environment.read_with_servers(roster)) if "SELECT" in each]
 
     assert len(selects(None)) == 5
     known = selects(environment.read().roster)

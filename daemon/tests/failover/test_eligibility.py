@@ -14,7 +14,7 @@ from waiting import LIMIT, report_seconds
 
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.crypto.keyring import Keyring
-from ssod.db.records import EnvironmentSnapshot
+from ssod.db.records import EnvironmentRead
 from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
 from ssod.failover.eligibility import ClusterScore
 
@@ -200,13 +200,13 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
     async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         release = Event()
-        read_snapshot = m2.environment.read_snapshot
+        read_with_servers = m2.environment.read_with_servers
 
-        def hanging(roster: str | None = None) -> EnvironmentSnapshot:
+        def hanging(roster: str | None = None) -> EnvironmentRead:
             release.wait(LIMIT)
-            return read_snapshot(roster)
+            return read_with_servers(roster)
 
-        m2.environment.read_snapshot = hanging  # type: ignore[method-assign]
+        m2.environment.read_with_servers = hanging  # type: ignore[method-assign]
         try:
             world.clock.seconds += 1
             started = time.monotonic()

@@ -161,7 +161,7 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
 
 
 def hold_third_read(repository: EnvironmentRepository) -> BlockedCall:
-    repository.read_snapshot = held = BlockedCall(repository.read_snapshot, 3)  # type: ignore[method-assign]
+    repository.read_with_servers = held = BlockedCall(repository.read_with_servers, 3)  # type: ignore[method-assign]
     return held
 
 

@@ -240,7 +240,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     rotation.prune_retired_secrets("m1", 1, prunes(OLD, NEW), [OLD, NEW])
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
-    assert environment.read_snapshot().stored.tags == prunes(OLD)
+    assert environment.read_with_servers().stored.tags == prunes(OLD)
 
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)

@@ -41,7 +41,7 @@ from ssod.db.records import (
     RIVAL_GONE_AFTER_SECONDS,
     BackupRecord,
     Environment,
-    EnvironmentSnapshot,
+    EnvironmentRead,
     MasterKeyRecord,
     NextKey,
     ServerRecord,
@@ -240,7 +240,7 @@ class EnvironmentRepository(Repository):
         with self._database.read_only_connection() as connection:
             return read_environment(connection)
 
-    def read_snapshot(self, roster: str | None = None) -> EnvironmentSnapshot:
+    def read_with_servers(self, roster: str | None = None) -> EnvironmentRead:
         """Read the environment and its servers. Each server does this every few seconds. The roster is a text that changes whenever
         the list of servers changes. If the database's roster is still equal to `roster`, or if the table of the servers is locked,
         do not read the servers.
@@ -254,15 +254,15 @@ class EnvironmentRepository(Repository):
             self._database.require_own_environment(environment.id)
             stored = read_ledger(connection, environment)
         if environment.roster == roster:
-            return EnvironmentSnapshot(environment, stored, None, clock=clock)
+            return EnvironmentRead(environment, stored, None, clock=clock)
         try:
             with self._database.read_only_connection() as connection:
                 clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
                 servers = tuple(server_from_row(connection, row) for row in rows)
-                return EnvironmentSnapshot(environment, stored, servers, rows[0].clock if rows else None, clock)
+                return EnvironmentRead(environment, stored, servers, rows[0].clock if rows else None, clock)
         except TableLocked:
-            return EnvironmentSnapshot(environment, stored, None, clock=clock)
+            return EnvironmentRead(environment, stored, None, clock=clock)
 
     def add_ledger_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
         with self._database.transaction() as connection:

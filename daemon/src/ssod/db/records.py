@@ -139,7 +139,7 @@ class StoredLedger(NamedTuple):
     tags: dict[LedgerRecord, bytes]
 
 
-class EnvironmentSnapshot(NamedTuple):
+class EnvironmentRead(NamedTuple):
     """The result of a read of the database. `servers` is None if the list has not changed, or if it could not be read.
 
     `read_at` is when the servers were read, and `clock` when the environment was. Both are by the database's clock (seconds since

@@ -8,7 +8,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import Rollback
 from ssod.core.ha.state import Instant
-from ssod.db.records import Environment, EnvironmentSnapshot, ServerRecord
+from ssod.db.records import Environment, EnvironmentRead, ServerRecord
 from ssod.db.signing.state import RightsState
 from ssod.node.read_sequence import DatabaseReadOrder
 
@@ -51,9 +51,9 @@ class DatabaseView:
     def clear_environment(self) -> None:
         self.environment = self.roster = None  # the database may be replaced before it is back
 
-    def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant, basis: object) -> None:
+    def set_servers(self, read_number: int, read: EnvironmentRead, now: Instant, basis: object) -> None:
         """Use the servers of a read, unless it has none, or a later read had them. `basis` is from before the read."""
-        environment, servers, read_at = snapshot.environment, snapshot.servers, snapshot.read_at
+        environment, servers, read_at = read.environment, read.servers, read.read_at
         if servers is None or not self._server_reads.accept_if_newest(read_number):
             return
         if read_at is not None:

@@ -13,7 +13,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import replace_retired_current_secret, without_pruned_secrets
 from ssod.core.ha.state import Mastership
-from ssod.db.records import EnvironmentSnapshot, ServerRecord
+from ssod.db.records import EnvironmentRead, ServerRecord
 from ssod.node.keyring_store import KeyringStore, with_database_current_key
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
@@ -53,11 +53,11 @@ class LedgerSync:
         self._retry_at, self._retry_delay = 0.0, MIN_LEDGER_RETRY_SECONDS
         self._callbacks: dict[str, asyncio.Task[None]] = {}
 
-    async def apply_snapshot(self, snapshot: EnvironmentSnapshot, ledger_before: Ledger) -> bool:
+    async def apply_read(self, read: EnvironmentRead, ledger_before: Ledger) -> bool:
         """Add a read of the database to the ledger, and fit the keyring to both. Returns whether the database's losses changed."""
-        node, environment = self._node, snapshot.environment
-        self._store.merge_from_database(snapshot.stored, environment.current_key_id)
-        rollback = self._store.detect_rollback(ledger_before, snapshot.stored, environment)
+        node, environment = self._node, read.environment
+        self._store.merge_from_database(read.stored, environment.current_key_id)
+        rollback = self._store.detect_rollback(ledger_before, read.stored, environment)
         is_trusted = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
 
         def fit(keyring: Keyring) -> Keyring:

@@ -47,7 +47,7 @@ class HaServices:
         self.ledger_sync = LedgerSync(node, ledger_store, keyring_store, peers, self._sync_and_wait)
         self.node_sync = DatabaseSync(
             node,
-            lambda roster: executor(self.environment.read_snapshot, roster),
+            lambda roster: executor(self.environment.read_with_servers, roster),
             keyring_store,
             self.ledger_sync,
             self.lease,

@@ -7,7 +7,7 @@ from ssod.core.ha.events import DatabaseRead, HigherEpochInLedger, ResumeMasters
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, Mastership
 from ssod.db.database import TableLocked
-from ssod.db.records import Environment, EnvironmentSnapshot
+from ssod.db.records import Environment, EnvironmentRead
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.ledger_sync import LedgerSync
@@ -24,14 +24,14 @@ class DatabaseSync:
     def __init__(
         self,
         node: Node,
-        read_snapshot: Callable[[str | None], Awaitable[EnvironmentSnapshot]],
+        read_database: Callable[[str | None], Awaitable[EnvironmentRead]],
         keyring_store: KeyringStore,
         ledger_sync: LedgerSync,
         lease: MasterLease,
         heartbeat: Heartbeat,
     ) -> None:
         self._node = node
-        self._read_snapshot = read_snapshot
+        self._read_database = read_database
         self._keyring_store = keyring_store
         self._ledger_sync = ledger_sync
         self._lease = lease
@@ -66,7 +66,7 @@ class DatabaseSync:
         confirmed = False
         try:
             confirmed = await self._lease.confirm(number, started)
-            snapshot = await self._read_snapshot(None if reports else view.known_roster())
+            read = await self._read_database(None if reports else view.known_roster())
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
                 return view.environment  # a table is locked, but the mastership is confirmed, so the master continues
@@ -75,18 +75,18 @@ class DatabaseSync:
                 view.clear_environment()
             await self._keyring_store.destroy_cache_if_removed()
             return None
-        environment = snapshot.environment
+        environment = read.environment
         if node.keyring is None and environment.current_key_id is not None:
             await self._keyring_store.load(environment)
         is_newest = view.reads.accept_if_newest(number)
         # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
         if is_newest or environment.roster == view.roster:
-            view.set_servers(number, snapshot, node.clock.now(), basis)
+            view.set_servers(number, read, node.clock.now(), basis)
         if not is_newest:
             await self._applying.wait_idle()  # the caller may have changed the database, and relies on the result
             return view.environment
         with self._applying.track():
-            must_prepare = await self._apply_snapshot(snapshot, started, ledger_before)
+            must_prepare = await self._apply_read(read, started, ledger_before)
             await self._keyring_store.update_backup_flag()
         if must_prepare:
             await self._ledger_sync.pull_before_mastership()
@@ -105,19 +105,19 @@ class DatabaseSync:
             await self._applying.wait_idle()
         return environment
 
-    async def _apply_snapshot(self, snapshot: EnvironmentSnapshot, started: Instant, ledger_before: Ledger) -> bool:
+    async def _apply_read(self, read: EnvironmentRead, started: Instant, ledger_before: Ledger) -> bool:
         """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
         the master, and must first ask the others what they have seen.
         """
-        node, environment = self._node, snapshot.environment
+        node, environment = self._node, read.environment
         node.view.set_environment(environment, started.monotonic, node.clock.monotonic())
-        node.view.set_clock(snapshot.clock)
+        node.view.set_clock(read.clock)
         duplicate = await self._lease.find_duplicate_instance(environment)
         if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
             node.apply_event(HigherEpochInLedger(ledger_before.master, ledger_before.epoch))
         effect = node.apply_event(DatabaseRead(environment.master, environment.epoch, started, duplicate))
         self._keyring_store.drop_if_other_environment(environment)
-        if await self._ledger_sync.apply_snapshot(snapshot, ledger_before):
+        if await self._ledger_sync.apply_read(read, ledger_before):
             await self._heartbeat.force_report()  # this also records the server's certificate, which the database may have lost too
         await self._keyring_store.destroy_cache_if_removed()
         if isinstance(effect, ResumeMastership):
