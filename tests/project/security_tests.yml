@@ -162,7 +162,7 @@ add or change a row:
     - security/test_edited_environment.py::test_signed_row_does_not_count_as_the_answer_to_another_question
     - security/test_edited_environment.py::test_revocations_and_removals_stay_in_force
     - core/crypto/test_envelope.py::test_ciphertext_is_refused_in_another_place
-    - failover/test_rollback_model.py::test_ciphertext_stays_readable_until_its_secret_is_pruned
+    - failover/test_lost_changes_model.py::test_ciphertext_stays_readable_until_its_secret_is_pruned
     - security/test_edited_rows.py::test_ordinary_write_makes_no_edit_valid
     - security/test_edited_environment.py::test_export_and_import_make_no_edit_valid
     - security/test_edited_rows.py::test_recovery_makes_no_forged_row_valid

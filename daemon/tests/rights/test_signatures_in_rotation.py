@@ -124,6 +124,6 @@ def test_a_database_from_before_a_prune_needs_the_pruned_secret_or_an_adoption(r
             await timeline.prune(m1)
         await timeline.settle()
         assert s1.encryption.encrypt(ADMIN, await s1.authorizer.load_application(APP.name), "c", [b"value"])
-        assert m1.node.view.rollback.describe(m1.node.keyring) is None
+        assert m1.node.view.lost_changes.describe(m1.node.keyring) is None
 
     run(scenario)

@@ -18,7 +18,7 @@ from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import BackupRecord
 from ssod.errors import StaleEpoch, VersionConflict
-from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
+from ssod.failover.repair_repository import RepairPlan, RepairRepository
 from ssod.rotation.batch import Batch, BatchReEncryptor, ReEncryptionBatchResult
 from ssod.rotation.old_versions import OldVersionRepository, OldVersionUpdate
 from ssod.rotation.repository import RotationRepository, ValuePlace
@@ -98,8 +98,8 @@ def test_the_transactions_of_a_prune_and_a_repair_keep_the_secret_of_an_old_vers
         epoch = master.node.state.epoch
         with pytest.raises(VersionConflict, match="nothing was pruned"):
             RotationRepository(master.database).prune_retired_secrets("m1", epoch, prune_records(master, retired), [retired])
-        plan = RollbackRepairPlan([], None, None, frozenset({retired}), [], {})
-        RollbackRepairRepository(master.database).repair("m1", epoch, plan, START_TIME)
+        plan = RepairPlan([], None, None, frozenset({retired}), [], {})
+        RepairRepository(master.database).repair("m1", epoch, plan, START_TIME)
         assert retired in master.environment.read().canaries
 
     play(scenario)

@@ -128,7 +128,7 @@ class AlertService:
             node.health.is_audit_down,
             node.certificate.expiring_ca,
             summarize_takeovers(node.takeover.state),
-            node.view.rollback.describe(node.keyring),
+            node.view.lost_changes.describe(node.keyring),
             self._snapshots(),
             renewal_problem=node.certificate.renewal_problem,
         )

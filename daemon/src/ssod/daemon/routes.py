@@ -14,7 +14,7 @@ from ssod.daemon.wiring import Services
 from ssod.db.servers import ServerRepository
 from ssod.export.routes import ExportRoutes
 from ssod.failover.keyring_routes import PeerKeyringRoutes
-from ssod.failover.rollback_routes import RollbackRoutes
+from ssod.failover.repair_routes import RepairRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
 from ssod.history.routes import HistoryRoutes
@@ -85,7 +85,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *MasterRoutes(context, services.mastership, services.repair).routes(),
         *ServerRoutes(context, ServerRepository(context.database)).routes(),
         *PeerKeyringRoutes(context, services.mastership).routes(),
-        *RollbackRoutes(context, services.repair).routes(),
+        *RepairRoutes(context, services.repair).routes(),
         *LocalCopyRoutes(context, services.lender, services.copy_offers).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),
         *TakeoverRoutes(services.pauses).routes(),

@@ -24,9 +24,9 @@ from ssod.failover.eligibility import MasterEligibilityChecker
 from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
 from ssod.failover.pauses import TakeoverService
+from ssod.failover.repair import RepairService
+from ssod.failover.repair_repository import RepairRepository
 from ssod.failover.repository import TakeoverRepository
-from ssod.failover.rollback_repair import RollbackRepairService
-from ssod.failover.rollback_repository import RollbackRepairRepository
 from ssod.history.application_rollback import ApplicationRollback
 from ssod.history.expiry import ExpiryRepository, HistoryExpiry
 from ssod.history.future_times import FutureTimes, FutureTimesRepository
@@ -121,8 +121,8 @@ class Services:
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
-        self.repair = RollbackRepairService(
-            context, self.mastership, RollbackRepairRepository(database), rights, write_back, self.snapshots.accept_restore
+        self.repair = RepairService(
+            context, self.mastership, RepairRepository(database), rights, write_back, self.snapshots.accept_restore
         )
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)

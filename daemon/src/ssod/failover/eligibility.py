@@ -68,7 +68,7 @@ class MasterEligibilityChecker(ServiceBase):
         node, environment = self._node, self._node.view.last_known
         failed = master_eligibility_problems(self._collect_facts(environment, host_problems))
         if node.settings.may_become_master:
-            current = environment.current_key_id if environment and not node.view.rollback.undoes_rotation else None
+            current = environment.current_key_id if environment and not node.view.lost_changes.undoes_rotation else None
             needed = current.hex() if current else node.key_id
             missing = sealed_copy_problem(SealedCopyFacts(needed, node.seal.key_id, node.seal.problem))
             failed.extend([missing] if missing is not None else [])

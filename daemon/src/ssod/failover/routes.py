@@ -11,14 +11,14 @@ from ssod.errors import (
     StaleEpoch,
 )
 from ssod.failover.mastership import MastershipService
-from ssod.failover.rollback_repair import RollbackRepairService
+from ssod.failover.repair import RepairService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.master import Activated, Deactivated
 from ssod.servers.answers import notice_answer
 
 
 class MasterRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, mastership: MastershipService, repair: RollbackRepairService) -> None:
+    def __init__(self, context: ServiceContext, mastership: MastershipService, repair: RepairService) -> None:
         super().__init__(context)
         self._mastership = mastership
         self._repair = repair

@@ -135,7 +135,7 @@ class HistoryExpiry(ServiceBase):
     async def expire_batch(self) -> None:
         self.pause = MIN_PASS_PAUSE_SECONDS
         # Without the keyring, the limits of a deleted application are unknown. After a rollback, people may need every version.
-        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.rollback.losses:
+        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.lost_changes.losses:
             return
         started = self._node.clock.monotonic()
         try:

@@ -119,7 +119,7 @@ class OfflineService(ServiceBase):
             return
         if node.view.environment is not None:
             await self._ha.heartbeat.force_report()  # this records the certificate, so that a removal revokes it
-        borrowed = keyring.without_secrets(node.pruned_key_ids - node.view.rollback.needed).as_decrypt_only()
+        borrowed = keyring.without_secrets(node.pruned_key_ids - node.view.lost_changes.needed).as_decrypt_only()
         if await self._ha.keyring_store.use_if_missing(borrowed):
             self._info(f"this server has got the keyring from {server.name}, only to decrypt")
 

@@ -36,7 +36,7 @@ class TicketService(ServiceBase):
         keyring = self._node.keyring_for_decryption()
         if not keyring.backed_up:
             raise not_backed_up_error(keyring)
-        self._node.view.rollback.raise_if_secret_retired(keyring)
+        self._node.view.lost_changes.raise_if_secret_retired(keyring)
         permit.audit("issue ticket", application.name, keyring.current.id.hex())
         now = int(self._node.clock.now().utc.timestamp())
         ticket = Ticket(

@@ -63,7 +63,7 @@ class Health:
     def has_removed_master(self) -> bool:
         """Whether a restored database names a master that was removed since. That master does not know it, and may act."""
         master, view = self._node.state.master, self._node.view
-        return bool(view.rollback.losses) and master is not None and master not in view.enrolled
+        return bool(view.lost_changes.losses) and master is not None and master not in view.enrolled
 
     @property
     def is_master_unconfirmed(self) -> bool:
@@ -125,7 +125,7 @@ class Health:
             return self.no_keyring_error()
         grace = self._grace_seconds_left()
         while_detached = (grace is None or grace > 0) and node.keyring_holder.expiry is None and not keyring.decrypt_only
-        refusal = node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
+        refusal = node.view.lost_changes.encrypt_refusal(keyring) or messages.encrypt_refusal(
             self._state_for_messages,
             keyring,
             node.clock.now(),
@@ -176,8 +176,8 @@ class Health:
             return messages.HINT_FIX_AUDIT_LOG
         if (refusal := self.encrypt_refusal()) is not None:
             return refusal.next_step
-        if node.view.rollback.describe(node.keyring) is not None:
-            return node.view.rollback.repair_hint(node.keyring)
+        if node.view.lost_changes.describe(node.keyring) is not None:
+            return node.view.lost_changes.repair_hint(node.keyring)
         has_master = node.is_attached or is_awaiting_next_master(node.state, node.clock.monotonic())
         return None if has_master and node.state.database_error is None and not self.server_removed_message else self.detached_hint
 
@@ -210,7 +210,7 @@ class Health:
             )
         problems = [
             self.duplicate_master_warning(),
-            node.view.rollback.describe(keyring),
+            node.view.lost_changes.describe(keyring),
             node.rights.describe(),
             node.seal.problem,
             node.certificate.renewal_problem,

@@ -11,7 +11,7 @@ from pathlib import Path
 from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import KeyringUnsealed
-from ssod.core.ha.rollback import replace_retired_current_secret
+from ssod.core.ha.lost_changes import replace_retired_current_secret
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.node.sealed_cache import SealedCache
@@ -257,7 +257,7 @@ class KeyringStore:
         node = self._node
         async with self._lock:
             self._node.keyring_holder.drop_if_expired()
-            before, unwanted = node.held_key_ids, node.ledger.pruned_key_ids - node.view.rollback.needed
+            before, unwanted = node.held_key_ids, node.ledger.pruned_key_ids - node.view.lost_changes.needed
             await self._replace_if_changed((node.keyring or other).with_secrets_of(other, unwanted))
             return node.held_key_ids != before
 

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_record, merge_ledgers
+from ssod.core.ha.lost_changes import LostChanges, find_lost_changes, find_lost_revocations, ledger_from_keyring, required_key_ids
 from ssod.core.ha.own_environment import own_environments
-from ssod.core.ha.rollback import Rollback, find_lost_revocations, find_rollback_losses, ledger_from_keyring, required_key_ids
 from ssod.core.ha.state import Mastership
 from ssod.db.ledger_file import LEDGER_READ_ERRORS, read_ledgers, write_ledgers
 from ssod.db.records import Environment, StoredLedger
@@ -104,15 +104,15 @@ class LedgerStore:
         self._set_if_changed(ledger)
         node.view.update_enrolled()
 
-    def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment) -> Rollback:
+    def detect_lost_changes(self, before: Ledger, stored: StoredLedger, environment: Environment) -> LostChanges:
         """Compare a read of the database with `before`, the ledger at the start of that read."""
         node = self._node
         now = node.clock.now().utc
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
         records = tuple(each for each in stored.tags if node.keyring is None or each in node.ledger.records)
         seen = merge_ledgers(before, Ledger(records=records)) if before.environment == environment.id else Ledger()
-        lost, undoes_rotation = find_rollback_losses(seen, stored.ledger, environment.current_key_id, now)
-        return Rollback(
+        lost, undoes_rotation = find_lost_changes(seen, stored.ledger, environment.current_key_id, now)
+        return LostChanges(
             lost,
             undoes_rotation,
             node.ledger.retired_key_ids,
@@ -124,13 +124,15 @@ class LedgerStore:
             lost_revocations=find_lost_revocations(seen.active_revocations, stored.ledger),
         )
 
-    async def note_rollback_and_save(self, rollback: Rollback) -> bool:
-        """Use the result of `detect_rollback`, and save the ledger. Returns whether the database's losses have changed."""
-        has_changed = rollback.loss_descriptions != self._node.view.rollback.loss_descriptions
-        self._node.view.set_rollback(rollback)
+    async def note_lost_changes_and_save(self, lost_changes: LostChanges) -> bool:
+        """Use the result of `detect_lost_changes`, and save the ledger. Returns whether the database's losses have changed."""
+        has_changed = lost_changes.loss_descriptions != self._node.view.lost_changes.loss_descriptions
+        self._node.view.set_lost_changes(lost_changes)
         await self.save()
         if has_changed:
-            self._warn(rollback.describe(self._node.keyring) or "the SSO database has been repaired, and no longer lacks anything")
+            self._warn(
+                lost_changes.describe(self._node.keyring) or "the SSO database has been repaired, and no longer lacks anything"
+            )
         return has_changed
 
     async def save(self) -> None:

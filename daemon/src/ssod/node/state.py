@@ -132,7 +132,7 @@ class Node:
         keyring = self.keyring_holder.keyring
         if keyring is None:
             raise self.health.no_keyring_error()
-        is_usable = keyring.backed_up and not keyring.decrypt_only and self.view.rollback.encrypt_refusal(keyring) is None
+        is_usable = keyring.backed_up and not keyring.decrypt_only and self.view.lost_changes.encrypt_refusal(keyring) is None
         if is_usable and self.keyring_holder.expiry is None and is_attached_to_master(self.state, self.clock.monotonic()):
             return keyring
         if (refusal := self.health.encrypt_refusal()) is not None:
@@ -154,7 +154,7 @@ class Node:
     def may_lack_secret(self, key_id: bytes) -> bool:
         """Another server may have missed a rotation. Only the master knows every secret that exists."""
         may_be_newer = self.state.mastership is Mastership.PASSIVE and key_id not in self.pruned_key_ids
-        return may_be_newer or key_id in self.view.rollback.needed
+        return may_be_newer or key_id in self.view.lost_changes.needed
 
     def require_master(self) -> None:
         mastership, state = self.recheck_mastership(), self.state

@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from ssod.core.clock_watch import ClockReading
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.rollback import Rollback
+from ssod.core.ha.lost_changes import LostChanges
 from ssod.core.ha.state import Instant
 from ssod.db.records import Environment, EnvironmentRead, ServerRecord
 from ssod.db.signing.state import RightsState
@@ -36,7 +36,7 @@ class DatabaseView:
         # What this server has seen, why it cannot store that, and what the database has lost of it.
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
-        self.rollback = Rollback()
+        self.lost_changes = LostChanges()
         self._server_reads = DatabaseReadOrder()
         self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
 
@@ -74,7 +74,7 @@ class DatabaseView:
 
     def roster_basis(self) -> object:
         """What decides whether the signature of an enrolment is valid, besides the row."""
-        return self._rights.signing_key_ids(), self.rollback.needed, self._rights.withdrawals, self._rights.is_checked
+        return self._rights.signing_key_ids(), self.lost_changes.needed, self._rights.withdrawals, self._rights.is_checked
 
     def known_roster(self) -> str | None:
         """The roster of the present list of servers. None if the list must be read again, even if it has not changed."""
@@ -112,8 +112,8 @@ class DatabaseView:
     def set_ledger_problem(self, problem: str | None) -> None:
         self.ledger_problem = problem
 
-    def set_rollback(self, rollback: Rollback) -> None:
-        self.rollback = rollback
+    def set_lost_changes(self, lost_changes: LostChanges) -> None:
+        self.lost_changes = lost_changes
 
     def with_local_last_seen(self, server: ServerRecord) -> ServerRecord:
         """Convert `last_seen` from the database's clock to this host's clock, with which callers compare it."""

@@ -41,7 +41,7 @@ class AdoptionService(ServiceBase):
         # An application that ssod cannot read must be written again or deleted.
         rows = [each for each in page.failed if dry_run or table is not APPLICATIONS or is_well_formed_application(each.row)]
         if rows and not dry_run:
-            self._node.view.rollback.raise_if_secret_retired(keyring)
+            self._node.view.lost_changes.raise_if_secret_retired(keyring)
             # There may be a million configurations and mappings, so a page of them gets one line.
             names = ["/".join(table.row_id(each.row).key) for each in rows]
             for subject in [f"{len(rows)} from {names[0]} to {names[-1]}"] if table.values else names:

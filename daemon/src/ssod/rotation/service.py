@@ -22,7 +22,7 @@ from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
-from ssod.core.ha.rollback import HINT_REPAIR_DATABASE
+from ssod.core.ha.lost_changes import HINT_REPAIR_DATABASE
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Environment, MasterKeyRecord, NextKey
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
@@ -128,14 +128,14 @@ class RotationService(ServiceBase):
     async def _count(self, environment: Environment) -> RotationProgress:
         values = await self._executor(self._repository.count_values_by_key_id)
         old_versions = await self._executor(self._repository.count_old_versions, self._node.rights.signing_key_ids())
-        return RotationProgress(environment, values, old_versions, self._node.view.rollback.undoes_rotation)
+        return RotationProgress(environment, values, old_versions, self._node.view.lost_changes.undoes_rotation)
 
     async def _sync_and_require_master(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
         self._node.require_master()
         await self._node_sync.sync_and_wait()
         self._node.require_master()
-        self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
+        self._node.view.lost_changes.raise_if_repair_needed(self._node.keyring)
         environment, keyring = self._node.view.environment, self._node.keyring
         if environment is None:
             raise DatabaseUnavailable(
@@ -264,7 +264,7 @@ class RotationService(ServiceBase):
         keyring = self._node.keyring
         if keyring is None:
             raise NoMasterSecret("this master holds no keyring", next_step="see `ssoctl status`")
-        if (refusal := self._node.view.rollback.encrypt_refusal(keyring)) is not None:
+        if (refusal := self._node.view.lost_changes.encrypt_refusal(keyring)) is not None:
             raise refusal
         permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await audit_barrier.wait_for_audit_lines()
@@ -304,7 +304,7 @@ class RotationService(ServiceBase):
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._sync_and_require_master()
-            if self._node.view.rollback.undoes_rotation:
+            if self._node.view.lost_changes.undoes_rotation:
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR_DATABASE)
             progress, now = await self._count(environment), self._node.clock.now().utc
             retired_at = _secret_retirement_times(environment, keyring, self._node.ledger)

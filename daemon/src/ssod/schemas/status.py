@@ -8,8 +8,8 @@ from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 from ssod.schemas.local_copy import LocalCopy, describe_copy_warnings
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
+from ssod.schemas.repair import Rollback
 from ssod.schemas.rights import RightsStatus
-from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 from ssod.schemas.snapshots import SnapshotStatus
 

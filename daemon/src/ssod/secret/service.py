@@ -12,7 +12,7 @@ from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_ledger_records
-from ssod.core.ha.rollback import ledger_from_keyring
+from ssod.core.ha.lost_changes import ledger_from_keyring
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import (
@@ -81,7 +81,7 @@ class SecretService(ServiceBase):
         async with self._lock:
             self._node.require_master()
             await self._node_sync.sync_and_wait()
-            self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
+            self._node.view.lost_changes.raise_if_repair_needed(self._node.keyring)
             environment = await self._executor(self._repository.read)
             if environment.current_key_id is not None:
                 raise MasterSecretExists(
@@ -91,7 +91,7 @@ class SecretService(ServiceBase):
             if self._node.ledger.secrets:  # the first secret signs whatever enrolments the database has
                 raise DatabaseRolledBack(
                     "the SSO database has no master secret, but this server has seen one in this environment",
-                    next_step=self._node.view.rollback.repair_hint(self._node.keyring),
+                    next_step=self._node.view.lost_changes.repair_hint(self._node.keyring),
                 )
             now = self._node.clock.now().utc
             secret = generate_master_secret(self._random, format_timestamp(now))
@@ -173,7 +173,7 @@ class SecretService(ServiceBase):
             )
         if record:
             self._node.require_master()
-            self._node.view.rollback.raise_if_repair_needed(own_keyring)
+            self._node.view.lost_changes.raise_if_repair_needed(own_keyring)
             entry = BackupRecord(digest, own_keyring.current.id, self._next_backup_time(), place, protection)
             await self._executor(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
@@ -230,7 +230,7 @@ class SecretService(ServiceBase):
         # A pruned secret signs nothing, even if the server still has it. The restore cancels the prune.
         changed = bool(new or self._node.ledger.pruned_key_ids.intersection(keyring.keys))
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        recovered = (new & self._node.view.rollback.needed) | self._node.ledger.pruned_key_ids.intersection(keyring.keys)
+        recovered = (new & self._node.view.lost_changes.needed) | self._node.ledger.pruned_key_ids.intersection(keyring.keys)
         if missing_secrets := _describe_missing_secrets(
             merged if recovered else keyring, environment, self._node.ledger.pruned_key_ids
         ):

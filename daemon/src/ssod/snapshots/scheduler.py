@@ -224,7 +224,7 @@ class SnapshotScheduler(ServiceBase):
         if self._is_stopped:
             raise SnapshotFailed("this server is no longer the master")
         keyring = node.keyring_for_decryption()
-        node.view.rollback.raise_if_repair_needed(keyring)
+        node.view.lost_changes.raise_if_repair_needed(keyring)
         try:
             await self._context.disk_executor(os.stat, self._settings.key_file)
         except OSError as error:

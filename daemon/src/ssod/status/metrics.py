@@ -51,11 +51,15 @@ class _NodeMetricsCollector(Collector):
             ("ssod_master_active", "Whether this server is the active master.", node.mastership == "active"),
             ("ssod_epoch", "Newest epoch that this server has seen.", state.epoch),
             ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_error is None),
-            ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.view.rollback.losses)),
+            (
+                "ssod_database_losses",
+                "How many changes the SSO database has lost in a rollback.",
+                len(node.view.lost_changes.losses),
+            ),
             (
                 "ssod_secrets_missing",
                 "How many master secrets this server lacks.",
-                len(node.view.rollback.missing_key_ids(node.keyring)),
+                len(node.view.lost_changes.missing_key_ids(node.keyring)),
             ),
             ("ssod_rights_checked", "Whether this server checks the signatures of rights.", node.rights.is_checked),
             ("ssod_rows_rejected", "How many rows of the SSO database this server rejects.", len(node.rights.problems)),

@@ -95,7 +95,7 @@ class StatusPage(ServiceBase):
             node.seal.problem,
             node.memory.problem,
             node.view.ledger_problem,
-            node.view.rollback.describe(node.keyring),
+            node.view.lost_changes.describe(node.keyring),
             node.rights.problems,
             node.ledger.has_checked_rights and not node.rights.is_checked,
             node.health.certificate_warning(),

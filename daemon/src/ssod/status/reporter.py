@@ -24,8 +24,8 @@ from ssod.schemas import status as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.schemas.local_copy import LocalCopy
 from ssod.schemas.master import Candidate, PromotionMode
+from ssod.schemas.repair import Rollback
 from ssod.schemas.rights import RightsStatus
-from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 from ssod.servers.answers import server_answer
 from ssod.servers.states import ServerStates
@@ -176,10 +176,10 @@ class StatusReporter(ServiceBase):
         )
 
     def _rollback_status(self) -> Rollback | None:
-        rollback, keyring = self._node.view.rollback, self._node.keyring
-        sentence = rollback.describe(keyring)
+        lost_changes, keyring = self._node.view.lost_changes, self._node.keyring
+        sentence = lost_changes.describe(keyring)
         return (
-            Rollback(lost=rollback.loss_descriptions, missing_key_ids=rollback.missing_key_ids(keyring), sentence=sentence)
+            Rollback(lost=lost_changes.loss_descriptions, missing_key_ids=lost_changes.missing_key_ids(keyring), sentence=sentence)
             if sentence
             else None
         )

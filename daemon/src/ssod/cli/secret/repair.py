@@ -12,7 +12,7 @@ from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.core.local_copy import NewerRowsChoice
 from ssod.schemas.local_copy import NewerRows
-from ssod.schemas.rollback import Repaired
+from ssod.schemas.repair import Repaired
 
 
 def repair(

@@ -189,7 +189,7 @@ def health_summary(
     if refusal is None:
         return _detached_encrypting_summary(state, now, grace)
     if isinstance(refusal, NotBackedUp) or is_attached_to_master(state, now.monotonic):
-        # After a rollback, core/ha/rollback.py adds the reason.
+        # After a rollback, core/ha/lost_changes.py adds the reason.
         why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"
         return f"{state.attachment}: {who}, epoch {state.epoch}; {why}"
     if isinstance(refusal, MastershipUnconfirmed):

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from typing import NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.rollback import HINT_FIND_MISSING_SECRET
+from ssod.core.ha.lost_changes import HINT_FIND_MISSING_SECRET
 from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
 from ssod.errors import NoKeyring, Unavailable
 

@@ -11,7 +11,7 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.rollback import replace_retired_current_secret, without_pruned_secrets
+from ssod.core.ha.lost_changes import replace_retired_current_secret, without_pruned_secrets
 from ssod.core.ha.state import Mastership
 from ssod.db.records import EnvironmentRead, ServerRecord
 from ssod.node.keyring_store import KeyringStore, with_database_current_key
@@ -57,8 +57,8 @@ class LedgerSync:
         """Add a read of the database to the ledger, and fit the keyring to both. Returns whether the database's losses changed."""
         node, environment = self._node, read.environment
         self._store.merge_from_database(read.stored, environment.current_key_id)
-        rollback = self._store.detect_rollback(ledger_before, read.stored, environment)
-        is_trusted = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
+        lost_changes = self._store.detect_lost_changes(ledger_before, read.stored, environment)
+        is_trusted = environment.epoch >= node.state.epoch and environment.current_key_id not in lost_changes.retired
 
         def fit(keyring: Keyring) -> Keyring:
             keyring = with_database_current_key(keyring, environment) if is_trusted else keyring
@@ -66,7 +66,7 @@ class LedgerSync:
 
         # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
         await self._keyring_store.update_if_present(fit)
-        return await self._store.note_rollback_and_save(rollback)
+        return await self._store.note_lost_changes_and_save(lost_changes)
 
     async def add_and_sync(self, ledger: Ledger) -> None:
         """Add something that this server has decided, and apply it."""
@@ -89,7 +89,7 @@ class LedgerSync:
         """
         node = self._node
         # A standby without any keyring waits for the master, or for a backup.
-        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.losses)
+        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.view.lost_changes.losses)
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
         ledger, keyring = await self._peers.fetch_ledger(server, request, LEDGER_PULL_TIMEOUT)
         if not node.view.believes(server.name, keyring):
@@ -109,7 +109,7 @@ class LedgerSync:
         if request.call_back and may_know_more and (peer not in self._callbacks or self._callbacks[peer].done()):
             self._callbacks[peer] = asyncio.create_task(self._pull_in_background(server, call_back=False))
         # A plain server gets its keyring from the master. But after a rollback, there may be no master until somebody repairs it.
-        keyring = node.keyring if server.may_become_master or node.view.rollback.losses else None
+        keyring = node.keyring if server.may_become_master or node.view.lost_changes.losses else None
         if keyring is None or not request.wants_secrets or held <= theirs or not node.view.may_get_keyring(peer):
             return node.ledger, None
         permit.audit("disclose keyring", peer, keyring.current.id.hex())
@@ -155,11 +155,16 @@ class LedgerSync:
 
     async def retry_if_incomplete(self) -> None:
         """While the database has lost something, or this server lacks a secret, ask the other servers from time to time."""
-        node, rollback, now = self._node, self._node.view.rollback, self._node.clock.monotonic()
-        missing = rollback.missing_key_ids(node.keyring)
-        lacks_keyring = node.keyring is None and bool(rollback.needed) and node.state.master == node.state.server
+        node, lost_changes, now = self._node, self._node.view.lost_changes, self._node.clock.monotonic()
+        missing = lost_changes.missing_key_ids(node.keyring)
+        lacks_keyring = node.keyring is None and bool(lost_changes.needed) and node.state.master == node.state.server
         # A record that this server cannot check may cancel the revocation for which it refuses the master.
-        problems = (rollback.loss_descriptions, missing, lacks_keyring, rollback.has_unchecked_records and not node.is_attached)
+        problems = (
+            lost_changes.loss_descriptions,
+            missing,
+            lacks_keyring,
+            lost_changes.has_unchecked_records and not node.is_attached,
+        )
         if problems != self._problems:
             self._problems, self._retry_at, self._retry_delay = problems, now, MIN_LEDGER_RETRY_SECONDS
         if not any(problems) or now < self._retry_at:

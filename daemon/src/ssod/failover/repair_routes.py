@@ -1,4 +1,4 @@
-"""Routes for rollbacks: servers exchange their ledgers, and an administrator repairs the database."""
+"""Routes against lost changes: servers exchange their ledgers, and an administrator repairs the database."""
 
 from typing import cast
 
@@ -11,15 +11,15 @@ from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route
 from ssod.common.ports import LedgerRequest
 from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirmed, NoKeyring, NotMaster, StaleEpoch
-from ssod.failover.rollback_repair import RollbackRepairService
+from ssod.failover.repair import RepairService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.schemas.peers import Keyring, PeerLedger
-from ssod.schemas.rollback import Repaired
+from ssod.schemas.repair import Repaired
 
 
-class RollbackRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, repair: RollbackRepairService) -> None:
+class RepairRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, repair: RepairService) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._repair = repair

@@ -11,7 +11,7 @@ from ssod.core.local_copy import NewerRowsChoice
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
-from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
+from ssod.failover.repair_repository import RepairPlan, RepairRepository
 from ssod.local_copy.write_back import WriteBackService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
@@ -21,7 +21,7 @@ from ssod.schemas.local_copy import NewerRows
 REPAIR_NOTICE_TIMEOUT = 2.0
 
 
-class RollbackRepairResult(NamedTuple):
+class RepairResult(NamedTuple):
     """`repaired` is what the database has again, and `lost` what it still lacks. `missing_key_ids` are the secrets that no
     reachable server has.
     """
@@ -33,9 +33,7 @@ class RollbackRepairResult(NamedTuple):
     newer: NewerRows
 
 
-def plan_rollback_repair(
-    ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytesSource
-) -> RollbackRepairPlan:
+def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytesSource) -> RepairPlan:
     """The database gets only secrets that the keyring has, because servers refuse a keyring that lacks one of them."""
     held = {key: each for each in ledger.secrets if (key := bytes.fromhex(each.key_id)) in keyring.keys}
     keys = [
@@ -47,7 +45,7 @@ def plan_rollback_repair(
         backup = BackupRecord(latest.sha256, current, latest.verified_at, latest.place, latest.protection)
     # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
     pruned = ledger.pruned_key_ids.difference(keyring.keys)
-    return RollbackRepairPlan(
+    return RepairPlan(
         keys, current, backup, pruned, ledger.active_revocations, sign_ledger_records(ledger.records, keyring, random)
     )
 
@@ -56,12 +54,12 @@ def _describe_withdrawal(right: str) -> str:
     return "that SSO is disabled" if right.startswith("environment/") else f"the withdrawal of {right}"
 
 
-class RollbackRepairService(ServiceBase):
+class RepairService(ServiceBase):
     def __init__(
         self,
         context: ServiceContext,
         mastership: MastershipService,
-        repository: RollbackRepairRepository,
+        repository: RepairRepository,
         rights: RightsRepository,
         copies: WriteBackService,
         accept_restore: Callable[[], Awaitable[None]],
@@ -75,7 +73,7 @@ class RollbackRepairService(ServiceBase):
         self._copies = copies
         self._accept_restore = accept_restore
 
-    async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice = "keep") -> RollbackRepairResult:
+    async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice = "keep") -> RepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
@@ -85,7 +83,7 @@ class RollbackRepairService(ServiceBase):
         await self._read_environment()
         await self._ledger_sync.pull_from_all()
         await self._read_environment()
-        repairable = node.view.rollback.repairable_losses(node.keyring)
+        repairable = node.view.lost_changes.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.health.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable or newer_rows != "keep":
@@ -100,10 +98,10 @@ class RollbackRepairService(ServiceBase):
         rows = await self._write_back(permit, dry_run=dry_run, discards=newer_rows == "discard")
         if not dry_run:
             await self._accept_restore()
-        lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
+        lost = [each for each in node.view.lost_changes.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [*(each for each in repairable if each not in lost), *rows]
         has_changed = bool(repaired or (newer.rows and newer_rows != "keep"))
-        return RollbackRepairResult(has_changed, repaired, lost, node.view.rollback.missing_key_ids(node.keyring), newer)
+        return RepairResult(has_changed, repaired, lost, node.view.lost_changes.missing_key_ids(node.keyring), newer)
 
     async def activate_and_repair(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
@@ -113,7 +111,7 @@ class RollbackRepairService(ServiceBase):
         changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
         if changed and self._node.settings.mandate.managed_by == "cluster":
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
-        repairable = self._node.view.rollback.repairable_losses(self._node.keyring)
+        repairable = self._node.view.lost_changes.repairable_losses(self._node.keyring)
         if repairable and not dry_run:
             await self._write_back(permit, dry_run=False)
         if (changed or repairable or after_restore) and not dry_run:
@@ -123,7 +121,7 @@ class RollbackRepairService(ServiceBase):
     async def _write_back(self, permit: Permit, *, dry_run: bool, discards: bool = False) -> list[str]:
         """Repair the environment and the rights. Returns a phrase for each repaired row."""
         node = self._node
-        has_losses = bool(node.view.rollback.repairable_losses(node.keyring))
+        has_losses = bool(node.view.lost_changes.repairable_losses(node.keyring))
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
         rows = await self._repair_rights(permit, dry_run=dry_run, discards=discards) if has_rights else []
         if has_losses and not dry_run:
@@ -153,8 +151,8 @@ class RollbackRepairService(ServiceBase):
         node = self._node
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock_guard.time_to_record()
-        plan = plan_rollback_repair(node.ledger, keyring, environment, self._random)
-        permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
+        plan = plan_repair(node.ledger, keyring, environment, self._random)
+        permit.audit("repair database", ", ".join(node.view.lost_changes.repairable_losses(keyring)), keyring.current.id.hex())
         await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
 

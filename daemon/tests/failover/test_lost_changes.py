@@ -34,7 +34,7 @@ def decrypts(host: Host, ciphertext: list[str]) -> bool:
 
 
 def rollback_message(host: Host) -> str:
-    return host.node.view.rollback.describe(host.node.keyring) or ""
+    return host.node.view.lost_changes.describe(host.node.keyring) or ""
 
 
 @pytest.mark.parametrize("other", ["m2", "s1"])
@@ -94,7 +94,7 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
         s1 = await timeline.start("s1")
         await timeline.settle()
         for host in (m1, m2, s1):
-            assert host.node.view.rollback.loss_descriptions == lost
+            assert host.node.view.lost_changes.loss_descriptions == lost
             assert "ssoctl database repair" in host.node.health.summary()
             assert decrypts(host, today)
             with pytest.raises(DatabaseRolledBack):
@@ -175,8 +175,8 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         m1, m2, s1 = [await timeline.start(name) for name in ("m1", "m2", "s1")]
         assert s1.node.keyring is None
         assert (
-            m1.node.view.rollback.loss_descriptions
-            == m2.node.view.rollback.loss_descriptions
+            m1.node.view.lost_changes.loss_descriptions
+            == m2.node.view.lost_changes.loss_descriptions
             == ["the revocation of s1", "the removal of server s1"]
         )
         assert m1.node.health.can_encrypt
@@ -300,7 +300,7 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
         timeline.stop("m1")
         (world.root / "m1.ledger").unlink()
         m1 = await timeline.start("m1")
-        assert (m1.node.key_id, m1.node.health.can_encrypt, m1.node.view.rollback.undoes_rotation) == (new.hex(), False, True)
+        assert (m1.node.key_id, m1.node.health.can_encrypt, m1.node.view.lost_changes.undoes_rotation) == (new.hex(), False, True)
 
     run(scenario)
 
@@ -336,7 +336,7 @@ def test_cluster_does_not_repair_unseen(run: Run) -> None:
         await timeline.settle()
         timeline.restore_database(night)
         await timeline.promote(m2)
-        assert (m2.node.mastership, m2.node.view.rollback.undoes_rotation) == ("active", True)
+        assert (m2.node.mastership, m2.node.view.lost_changes.undoes_rotation) == ("active", True)
         await timeline.promote(m2)
         assert m2.node.health.can_encrypt
 
@@ -353,7 +353,7 @@ def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_ma
         timeline.restore_database(night)
         await timeline.settle()
         s1 = await timeline.start("s1")
-        assert (s1.node.state.epoch, s1.node.view.rollback.loss_descriptions) == (2, ["the change of master in epoch 2"])
+        assert (s1.node.state.epoch, s1.node.view.lost_changes.loss_descriptions) == (2, ["the change of master in epoch 2"])
         assert decrypts(s1, value)
         assert not s1.node.health.can_encrypt
 
@@ -439,7 +439,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         for host in (m1, m2):
             assert old.current.id.hex() in host.node.held_key_ids
             assert JOB.key in host.authorizer.revoked_keys
-            assert len(host.node.view.rollback.loss_descriptions) == 2
+            assert len(host.node.view.lost_changes.loss_descriptions) == 2
 
     run(scenario)
 
@@ -549,7 +549,7 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
         timeline.stop("m1")
         timeline.restore_database(night)
         m1 = await timeline.start("m1")
-        assert (m1.node.key_id, m1.node.view.rollback.undoes_rotation) == (new.hex(), True)
+        assert (m1.node.key_id, m1.node.view.lost_changes.undoes_rotation) == (new.hex(), True)
 
     run(scenario)
 

@@ -180,14 +180,14 @@ class Model:
         await self.timeline.promote(master)
         await self.timeline.settle()
         await master.repair.repair(ADMIN, dry_run=False)
-        if master.node.view.rollback.loss_descriptions == ["the retirement of its current secret"]:
+        if master.node.view.lost_changes.loss_descriptions == ["the retirement of its current secret"]:
             await self.timeline.rotate(master)
         # Only a prune, or a server without a keyring, leaves a row without a valid signature.
         assert {row.cause for row in await adopt(master)} <= {"unchecked", "unsigned"}
         await self.timeline.settle()
         for host in self.enrolled():
             assert host.node.health.can_encrypt, host.node.health.summary()
-            assert host.node.view.rollback.describe(host.node.keyring) is None
+            assert host.node.view.lost_changes.describe(host.node.keyring) is None
             for key_id in self.ciphertexts.keys() - self.pruned:
                 assert host.encryption.decrypt(ADMIN, APP, "c", [self.ciphertexts[key_id]]) == [b"value"]
         self.use()

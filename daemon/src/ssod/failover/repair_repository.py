@@ -23,7 +23,7 @@ from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, delete_master_key_r
 _CERTIFICATE_COLUMNS = t.certificate.c
 
 
-class RollbackRepairPlan(NamedTuple):
+class RepairPlan(NamedTuple):
     """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
     `pruned` are deleted, unless a value, an old version or a signature needs them.
     """
@@ -36,8 +36,8 @@ class RollbackRepairPlan(NamedTuple):
     records: Mapping[LedgerRecord, bytes]
 
 
-class RollbackRepairRepository(Repository):
-    def repair(self, server: str, epoch: int, plan: RollbackRepairPlan, now: datetime) -> None:
+class RepairRepository(Repository):
+    def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
         with self._database.read_only_connection() as connection:  # no index has these, so search before the lock
             signing = {key for key in plan.pruned if connection.signer.is_checked and _has_signed(connection, key)}
@@ -78,7 +78,7 @@ def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
     return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table in tables)
 
 
-def _replay_revocations(connection: SigningConnection, environment: Environment, plan: RollbackRepairPlan) -> None:
+def _replay_revocations(connection: SigningConnection, environment: Environment, plan: RepairPlan) -> None:
     columns = _CERTIFICATE_COLUMNS
     stored = read_ledger(connection, environment).ledger.revocations
     if cancelled := [(each.key, each.serial) for each in stored if cancel_revocation_record(each) in plan.records]:
@@ -96,9 +96,7 @@ def _replay_revocations(connection: SigningConnection, environment: Environment,
     sign_revocations(connection, is_revoked)
 
 
-def _replay_server_removals(
-    connection: SigningConnection, environment: Environment, plan: RollbackRepairPlan, now: datetime
-) -> None:
+def _replay_server_removals(connection: SigningConnection, environment: Environment, plan: RepairPlan, now: datetime) -> None:
     for each in read_servers(connection):
         if (
             each.enrolled_at

@@ -1,4 +1,4 @@
-"""Decides what a rollback means for one server. A rollback puts the database or a disk back to an earlier moment."""
+"""Finds the changes that the database or a disk has lost by going back in time, and decides what that means for one server."""
 
 from collections.abc import Collection, Iterator
 from datetime import datetime, timedelta
@@ -24,7 +24,7 @@ HINT_FIND_MISSING_SECRET = "start a server that has the secret, or restore a bac
 # Earlier versions delete the row of an expired certificate, which is no rollback. The database's clock may be ahead by this much.
 MAX_DATABASE_CLOCK_LEAD = timedelta(hours=1)
 # A sentence names at most this many losses.
-MAX_LISTED_ROLLBACK_LOSSES = 5
+MAX_LISTED_LOSSES = 5
 
 _LEDGER_RECORD_DESCRIPTIONS = {
     LEDGER_KIND_PRUNE: "the prune of secret {}",
@@ -34,7 +34,7 @@ _LEDGER_RECORD_DESCRIPTIONS = {
 }
 
 
-class RollbackLoss(NamedTuple):
+class LostChange(NamedTuple):
     """Something that the database has lost. `required_key_id` is the secret without which it cannot be repaired, if there
     is one.
     """
@@ -43,7 +43,7 @@ class RollbackLoss(NamedTuple):
     required_key_id: bytes | None = None
 
 
-class Rollback(NamedTuple):
+class LostChanges(NamedTuple):
     """The result of comparing the database with the ledger.
 
     `undoes_rotation`: the database names a retired secret as the current one. `retired` are the secrets that must not encrypt, and
@@ -52,13 +52,13 @@ class Rollback(NamedTuple):
     `lost_revocations` include those of expired certificates, which are not among the `losses`, and which a repair writes back too.
     """
 
-    losses: tuple[RollbackLoss, ...] = ()
+    losses: tuple[LostChange, ...] = ()
     undoes_rotation: bool = False
     retired: frozenset[bytes] = frozenset()
     needed: frozenset[bytes] = frozenset()
     has_lost_this_server: bool = False
     has_unchecked_records: bool = False
-    lost_revocations: tuple[RollbackLoss, ...] = ()
+    lost_revocations: tuple[LostChange, ...] = ()
 
     @property
     def loss_descriptions(self) -> list[str]:
@@ -86,7 +86,7 @@ class Rollback(NamedTuple):
         return HINT_REPAIR_DATABASE if self.repairable_losses(keyring) or keyring is None else HINT_FIND_MISSING_SECRET
 
     def _describe_losses(self) -> str:
-        listed, rest = self.loss_descriptions[:MAX_LISTED_ROLLBACK_LOSSES], len(self.losses) - MAX_LISTED_ROLLBACK_LOSSES
+        listed, rest = self.loss_descriptions[:MAX_LISTED_LOSSES], len(self.losses) - MAX_LISTED_LOSSES
         more = f", and {rest} more" if rest > 0 else ""
         return f"the SSO database was rolled back, and has lost {', '.join(listed)}{more}"
 
@@ -115,19 +115,17 @@ def _retired_secret_error(keyring: Keyring) -> NoKeyring:
     )
 
 
-def find_rollback_losses(
-    local: Ledger, stored: Ledger, current: bytes | None, now: datetime
-) -> tuple[tuple[RollbackLoss, ...], bool]:
+def find_lost_changes(local: Ledger, stored: Ledger, current: bytes | None, now: datetime) -> tuple[tuple[LostChange, ...], bool]:
     """What the database has lost, and whether a rotation is among it. `stored` is what the database has, and `current` is its
     current secret. `local` must be from before that read: a server may learn of a change from others in the meantime.
     """
     undoes_rotation = current in local.retired_key_ids if current is not None else bool(local.secrets)
-    return tuple(dict.fromkeys(_iter_rollback_losses(local, stored, now, undoes_rotation=undoes_rotation))), undoes_rotation
+    return tuple(dict.fromkeys(_iter_lost_changes(local, stored, now, undoes_rotation=undoes_rotation))), undoes_rotation
 
 
-def _iter_rollback_losses(local: Ledger, stored: Ledger, now: datetime, *, undoes_rotation: bool) -> Iterator[RollbackLoss]:
+def _iter_lost_changes(local: Ledger, stored: Ledger, now: datetime, *, undoes_rotation: bool) -> Iterator[LostChange]:
     if stored.epoch < local.epoch:
-        yield RollbackLoss(f"the change of master in epoch {local.epoch}")
+        yield LostChange(f"the change of master in epoch {local.epoch}")
     listed = {each.key_id for each in stored.secrets}
     once_pruned = {each.subject for each in local.records if each.kind == LEDGER_KIND_PRUNE}
     undone = [
@@ -135,18 +133,18 @@ def _iter_rollback_losses(local: Ledger, stored: Ledger, now: datetime, *, undoe
         for each in sorted(local.secrets, key=lambda each: each.created_at)
         if each.key_id not in once_pruned and (each.key_id not in listed or (undoes_rotation and each.retired_at is None))
     ]
-    yield from (RollbackLoss(f"the rotation to secret {key_id}", bytes.fromhex(key_id)) for key_id in undone)
+    yield from (LostChange(f"the rotation to secret {key_id}", bytes.fromhex(key_id)) for key_id in undone)
     if undoes_rotation and not undone:  # two histories have each retired the other's secret, so only a rotation helps
-        yield RollbackLoss("the retirement of its current secret", b"")
+        yield LostChange("the retirement of its current secret", b"")
     revoked = [each for each in local.active_revocations if each.expires_at > now + MAX_DATABASE_CLOCK_LEAD]
     yield from find_lost_revocations(revoked, stored)
     for each in sorted(set(local.records) - set(stored.records)):
-        yield RollbackLoss(_LEDGER_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
+        yield LostChange(_LEDGER_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
 
 
-def find_lost_revocations(revocations: Collection[LedgerRevocation], stored: Ledger) -> tuple[RollbackLoss, ...]:
+def find_lost_revocations(revocations: Collection[LedgerRevocation], stored: Ledger) -> tuple[LostChange, ...]:
     still_revoked = {each.key for each in stored.revocations}
-    return tuple(RollbackLoss(f"the revocation of {each.name}") for each in revocations if each.key not in still_revoked)
+    return tuple(LostChange(f"the revocation of {each.name}") for each in revocations if each.key not in still_revoked)
 
 
 def ledger_from_keyring(keyring: Keyring, backup: LedgerBackup | None, current: bytes | None, known: Collection[bytes]) -> Ledger:
