@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, NOBODY, World
 
-from ssod.applications.configs import DecryptedConfig
+from ssod.applications.config_reader import DecryptedConfig
 from ssod.db.entry_writer import WriteOptions
 from ssod.errors import Forbidden
 from ssod.schemas.applications import Field

@@ -10,7 +10,7 @@ from simulation import ADMIN, Host, World
 from simulation_fixtures import Run
 from timeline import Timeline
 
-from ssod.applications.configs import DecryptedConfig
+from ssod.applications.config_reader import DecryptedConfig
 from ssod.db.entry_writer import WriteOptions
 from ssod.errors import ApplicationDisabled, ConfigNotFound, RowNotTrusted, SsoDisabled
 

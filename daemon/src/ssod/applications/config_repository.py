@@ -15,7 +15,7 @@ from ssod.db.database import Database, Repository
 from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
 from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, write_entries
 from ssod.db.history import EntryKey
-from ssod.db.records import ConfigEntry, ConfigRecord
+from ssod.db.records import ConfigRecord, ConfigSummary
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
 from ssod.errors import NotFound
 
@@ -49,7 +49,7 @@ class ConfigRepository(Repository):
         super().__init__(database)
         self._applications = ApplicationCache()
 
-    def list_configs(self, application: str) -> list[ConfigEntry]:
+    def list_configs(self, application: str) -> list[ConfigSummary]:
         with self._database.read_only_connection() as connection:
             fields: dict[str, list[str]] = {}
             for name, field in connection.execute(
@@ -59,7 +59,7 @@ class ConfigRepository(Repository):
             ):
                 fields.setdefault(name, []).append(field)
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
-            return [ConfigEntry(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ()))) for r in rows]
+            return [ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ()))) for r in rows]
 
     def find_time_of_version(self, application: str, name: str, version: int) -> datetime | None:
         """When this version was written. None unless it is the current one."""

@@ -19,11 +19,11 @@ from ssod.api.route_spec import (
 )
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.config_reader import ConfigReader, ConfigResponse, DecryptedConfig
 from ssod.applications.config_writer import ConfigWriter
-from ssod.applications.configs import ConfigResponse, ConfigService, DecryptedConfig
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.records import ConfigEntry
+from ssod.db.records import ConfigSummary
 from ssod.errors import (
     ApplicationNotFound,
     ConfigNotFound,
@@ -37,7 +37,7 @@ REVEAL_PARAMETER = QueryParameter("reveal", bool, "Every value, also of masked f
 
 
 class ConfigRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, configs: ConfigService, writer: ConfigWriter) -> None:
+    def __init__(self, context: ServiceContext, configs: ConfigReader, writer: ConfigWriter) -> None:
         super().__init__(context)
         self._configs = configs
         self._writer = writer
@@ -130,7 +130,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         return Deleted(version=version)
 
 
-def _config_summary_answer(entry: ConfigEntry) -> schemas.ConfigLine:
+def _config_summary_answer(entry: ConfigSummary) -> schemas.ConfigLine:
     updated_at = format_timestamp(entry.updated_at)
     return schemas.ConfigLine(name=entry.name, version=entry.version, updated_at=updated_at, fields=list(entry.fields))
 

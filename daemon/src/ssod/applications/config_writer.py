@@ -4,8 +4,8 @@ from functools import partial
 
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
+from ssod.applications.config_reader import format_envelope_key_ids
 from ssod.applications.config_repository import ConfigRepository, config_not_found_error
-from ssod.applications.configs import format_envelope_key_ids
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
 from ssod.common.batcher import MAX_BATCH_ITEMS, Batcher

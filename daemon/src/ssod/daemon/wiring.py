@@ -7,9 +7,9 @@ from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.access.roles import RoleService
 from ssod.access.sso_switch import SsoSwitch
+from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.config_writer import ConfigWriter
-from ssod.applications.configs import ConfigService
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
@@ -98,7 +98,7 @@ class Services:
         self.encryption = EncryptionService(context, self.metrics.count_crypto_operations)
         self.applications = ApplicationService(context, applications)
         configs, grants = ConfigRepository(database), UnitCredentialRepository(database)
-        self.configs, self.config_writer = ConfigService(context, configs), ConfigWriter(context, configs, self.encryption)
+        self.configs, self.config_writer = ConfigReader(context, configs), ConfigWriter(context, configs, self.encryption)
         self.unit_credentials = UnitCredentialService(context, grants, self.configs)
         self.mappings = MappingService(context, mappings, self.encryption)
         self.credentials = CredentialService(context, mappings)

@@ -238,7 +238,7 @@ class UnitCredential(NamedTuple):
         return f"{self.config}/{self.field}"
 
 
-class ConfigEntry(NamedTuple):
+class ConfigSummary(NamedTuple):
     """A configuration in a list, without values."""
 
     name: str

@@ -5,8 +5,8 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
+from ssod.applications.config_reader import DecryptedConfig
 from ssod.applications.config_repository import config_not_found_error
-from ssod.applications.configs import DecryptedConfig
 from ssod.applications.repository import require_expected_version
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner

@@ -11,9 +11,9 @@ from ssod.api.handler import Request
 from ssod.api.response import Response, encode_json
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, OPEN_TO_ANYBODY, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
+from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_routes import encode_config_answer
 from ssod.applications.config_writer import ConfigWriter
-from ssod.applications.configs import ConfigService
 from ssod.core.history import Version
 from ssod.core.limits import OPENBAO_AGENT_REFRESH_SECONDS
 from ssod.db.entry_writer import WriteOptions
@@ -52,7 +52,7 @@ _config_answer_decoder = msgspec.json.Decoder(_NativeConfigAnswer)
 class OpenBaoKvRoutes(KvEngineRoutes):
     """A read returns the data of `GET /v1/applications/A/config/C?reveal=true` in another form."""
 
-    def __init__(self, configs: ConfigService, writer: ConfigWriter, history: HistoryService) -> None:
+    def __init__(self, configs: ConfigReader, writer: ConfigWriter, history: HistoryService) -> None:
         self._configs = configs
         self._writer = writer
         self._history = history

@@ -5,8 +5,8 @@ from contextlib import suppress
 from ssod.api.handler import Request
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
+from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_repository import config_not_found_error
-from ssod.applications.configs import ConfigService
 from ssod.applications.service import ApplicationService
 from ssod.core.history import Version
 from ssod.db.clock import from_microseconds
@@ -26,7 +26,7 @@ KV_LIST_PARAMETERS = (
 
 
 class OpenBaoKvMetadataRoutes(KvEngineRoutes):
-    def __init__(self, applications: ApplicationService, configs: ConfigService, history: HistoryService) -> None:
+    def __init__(self, applications: ApplicationService, configs: ConfigReader, history: HistoryService) -> None:
         self._applications = applications
         self._configs = configs
         self._history = history

@@ -5,7 +5,7 @@ name.
 import re
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
-from ssod.applications.configs import ConfigService
+from ssod.applications.config_reader import ConfigReader
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
@@ -42,7 +42,7 @@ def check_unit_and_credential_names(unit: str, credential: str) -> None:
 
 
 class UnitCredentialService(ServiceBase):
-    def __init__(self, context: ServiceContext, repository: UnitCredentialRepository, configurations: ConfigService) -> None:
+    def __init__(self, context: ServiceContext, repository: UnitCredentialRepository, configurations: ConfigReader) -> None:
         super().__init__(context)
         self._repository = repository
         self._copy = context.copy
@@ -95,7 +95,7 @@ class UnitCredentialService(ServiceBase):
     async def load_value(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.
 
-        Raises Forbidden if there is no grant, and the errors of ConfigService.reveal_field.
+        Raises Forbidden if there is no grant, and the errors of ConfigReader.reveal_field.
         """
         try:
             grant = await self._find_grant(unit, credential)

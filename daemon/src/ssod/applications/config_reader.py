@@ -20,7 +20,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.core.rights import RowId
 from ssod.db.changes import Change
-from ssod.db.records import Application, ConfigEntry, ConfigRecord
+from ssod.db.records import Application, ConfigRecord, ConfigSummary
 from ssod.db.signing.tables import Plaintexts
 from ssod.errors import ConfigNotFound
 from ssod.node.context import ServiceBase, ServiceContext
@@ -106,7 +106,7 @@ def _config_etag(application: Application, record: ConfigRecord, *, reveal: bool
     return f'"{record.version}-{microseconds:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
-class ConfigService(ServiceBase):
+class ConfigReader(ServiceBase):
     def __init__(self, context: ServiceContext, repository: ConfigRepository) -> None:
         super().__init__(context)
         self._repository = repository
@@ -120,7 +120,7 @@ class ConfigService(ServiceBase):
             CacheLimits(MAX_CONFIG_CACHE_ENTRIES, MAX_CONFIG_CACHE_BYTES),
         )
 
-    async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:
+    async def list_configs(self, call: Call, application_name: str) -> list[ConfigSummary]:
         application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_configs, application.name)
