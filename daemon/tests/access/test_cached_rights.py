@@ -26,7 +26,7 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(APP._replace(fields=(Field("host"),)), 1)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         m1.feed.mark_connected()
         configurations = m1.configs
         await m1.config_writer.put(ADMIN, "app", "in", {"host": "h"}, WriteOptions(if_version=0), dry_run=False)

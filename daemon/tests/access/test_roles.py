@@ -30,12 +30,12 @@ def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None
             s1.authorizer.authorize(ALICE, "read roles", audit="never")
         assert await put(m1, "sso_auditor", "user:alice") == MemberChanges(added=["user:alice"], removed=[])
         assert m1.audit.lines[-1][:3] == ("user:admin", "manage roles", "sso_auditor")
-        await s1.authorizer.reload()
+        await s1.policy.reload()
         s1.authorizer.authorize(ALICE, "read roles", audit="never")
         with pytest.raises(Forbidden):
             s1.authorizer.authorize(ALICE, "manage roles", audit="never")
         assert await put(m1, "sso_auditor") == MemberChanges(added=[], removed=["user:alice"])
-        await s1.authorizer.reload()
+        await s1.policy.reload()
         with pytest.raises(Forbidden):
             s1.authorizer.authorize(ALICE, "read roles", audit="never")
 
@@ -84,7 +84,7 @@ def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run)
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
-        m1.authorizer.set_configured_grants(RoleGrants(frozenset({"user:root"})))
+        m1.policy.set_configured_grants(RoleGrants(frozenset({"user:root"})))
         m1.authorizer.authorize(ALICE, "read audit", audit="never")
         with pytest.raises(Forbidden):
             m1.authorizer.authorize(ADMIN, "manage roles", audit="never")
@@ -156,7 +156,7 @@ def test_roles_stay_in_effect_while_the_database_is_lost(run: Run) -> None:
         await put(m1, "sso_auditor", "user:alice")
         m1.database.lost = True
         with pytest.raises(DatabaseUnavailable):
-            await m1.authorizer.reload()
+            await m1.policy.reload()
         m1.authorizer.authorize(ALICE, "read audit", audit="never")
 
     run(scenario)

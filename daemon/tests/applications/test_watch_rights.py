@@ -55,7 +55,7 @@ async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str
 async def ready(world: World) -> tuple[Host, App, Groups]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(BILLING, None)
-    await m1.authorizer.reload()
+    await m1.policy.reload()
     await m1.config_writer.put(ADMIN, "billing", "prod", {"host": "h1"}, WriteOptions(), dry_run=False)
     m1.feed.mark_connected()
     groups = Groups()

@@ -9,7 +9,7 @@ from typing import Any, cast
 
 from waiting import LIMIT
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.daemon.change_dispatcher import DATABASE_RETRY_DELAY, ChangeDispatcher
@@ -20,8 +20,8 @@ from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable
 
 
-class FakeAuthorizer:
-    """Replaces the authorizer. The first reads fail, as if the database had just been lost."""
+class FakePolicyCache:
+    """Replaces the cache of the policy. The first reads fail, as if the database had just been lost."""
 
     def __init__(self, failing: list[Exception]) -> None:
         self.failing = failing
@@ -33,9 +33,9 @@ class FakeAuthorizer:
         self.done.append(names)
 
 
-def create_dispatcher(reads: FakeAuthorizer) -> ChangeDispatcher:
+def create_dispatcher(reads: FakePolicyCache) -> ChangeDispatcher:
     return ChangeDispatcher(
-        cast("Database", None), ChangeFeed(lambda: "a"), cast("Authorizer", reads), BlockingExecutor(1), asyncio.Event()
+        cast("Database", None), ChangeFeed(lambda: "a"), cast("PolicyCache", reads), BlockingExecutor(1), asyncio.Event()
     )
 
 
@@ -43,7 +43,7 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
     """This must happen after any error, because otherwise a removed role could stay in effect."""
 
     async def scenario() -> None:
-        reads = FakeAuthorizer([DatabaseUnavailable("gone"), KeyError("a defect")])
+        reads = FakePolicyCache([DatabaseUnavailable("gone"), KeyError("a defect")])
         dispatcher = create_dispatcher(reads)
         dispatcher._dispatch([Change("role", name="sso_auditor")])
         dispatcher._dispatch([Change("application", "a")])
@@ -63,7 +63,7 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
     """All applications are read after a time in which notifications may have been missed, and on request."""
 
     async def scenario() -> None:
-        reads = FakeAuthorizer([])
+        reads = FakePolicyCache([])
         dispatcher = create_dispatcher(reads)
         batches: list[tuple[Change, ...]] = [
             (Change("application", "a"), Change("config", "b", "in"), Change("application", "c")),
@@ -91,7 +91,7 @@ def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable
     node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
     ha: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=sync))
     keyring_poller: Any = SimpleNamespace(switch_if_master_changed=lambda: None)
-    return DatabasePoller(ha, cast("Authorizer", FakeAuthorizer([])), keyring_poller, database, dispatcher)
+    return DatabasePoller(ha, cast("PolicyCache", FakePolicyCache([])), keyring_poller, database, dispatcher)
 
 
 def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: Path) -> None:
@@ -99,7 +99,7 @@ def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: 
 
     async def scenario() -> None:
         database = Database(create_database_engine(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
-        reads = cast("Authorizer", FakeAuthorizer([DatabaseUnavailable("gone")]))
+        reads = cast("PolicyCache", FakePolicyCache([DatabaseUnavailable("gone")]))
         dispatcher = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), asyncio.Event())
         await create_poller(dispatcher, database, reachable=False).poll()
         dispatcher.invalidate_access()

@@ -372,13 +372,13 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
         with pytest.raises(RevocationNotFound):
             await m1.revocations.undo_revocation(ADMIN, JOB.key)
         s1 = await timeline.start("s1")
-        assert (s1.authorizer.revocations, s1.warnings) == ([], [])
+        assert (s1.revocation_list.revocations, s1.warnings) == ([], [])
         timeline.restore_database(revoked)
         await timeline.settle()
-        assert JOB.key in s1.authorizer.revoked_keys, "in doubt, a server refuses"
+        assert JOB.key in s1.revocation_list.revoked_keys, "in doubt, a server refuses"
         assert (await m1.repair.repair(ADMIN, dry_run=False)).repaired == [f"the cancelled revocation of key {JOB.key}"]
         await timeline.settle()
-        assert s1.authorizer.revocations == []
+        assert s1.revocation_list.revocations == []
 
     run(scenario)
 
@@ -392,10 +392,10 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
         await m1.revocations.revoke(ADMIN, JOB)
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
-        assert JOB.key in s1.authorizer.revoked_keys
+        assert JOB.key in s1.revocation_list.revoked_keys
         await s1.revocations.undo_revocation(ADMIN, JOB.key)
         await timeline.settle()
-        assert [(host.authorizer.revocations, rollback_message(host)) for host in (m1, s1)] == [([], "")] * 2
+        assert [(host.revocation_list.revocations, rollback_message(host)) for host in (m1, s1)] == [([], "")] * 2
 
     run(scenario)
 
@@ -438,7 +438,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         await timeline.settle()
         for host in (m1, m2):
             assert old.current.id.hex() in host.node.held_key_ids
-            assert JOB.key in host.authorizer.revoked_keys
+            assert JOB.key in host.revocation_list.revoked_keys
             assert len(host.node.view.lost_changes.loss_descriptions) == 2
 
     run(scenario)
@@ -471,7 +471,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         old = m1.node.keyring_for_decryption()
         if has_values:
             m1.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
-            await m1.authorizer.reload()
+            await m1.policy.reload()
             await m1.config_writer.put(ADMIN, "app", "in", {"x": "before"}, WriteOptions(if_version=0), dry_run=False)
         night = timeline.snapshot()
         await timeline.rotate(m1)
@@ -565,7 +565,11 @@ def test_ledger_of_the_first_format_is_read(run: Run) -> None:
             "records": [{"kind": "prune", "subject": "KEY", "at": "2026-01-03T00:00:00.000000Z"}]}]}""".replace("KEY", "ab" * 16)
         )
         s1 = world.host("s1")
-        assert (s1.node.ledger.epoch, s1.node.ledger.pruned_key_ids, list(s1.authorizer.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
+        assert (s1.node.ledger.epoch, s1.node.ledger.pruned_key_ids, list(s1.revocation_list.revoked_keys)) == (
+            7,
+            {b"\xab" * 16},
+            ["c"],
+        )
 
     run(scenario)
 

@@ -93,7 +93,7 @@ class Model:
 
     async def readmit(self) -> None:
         name = self.random.choice(REMOVABLE)
-        if (host := self.random_host()) and name in host.authorizer.revoked_keys:
+        if (host := self.random_host()) and name in host.revocation_list.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
             await host.revocations.undo_revocation(ADMIN, name)
@@ -155,7 +155,7 @@ class Model:
     def use(self) -> None:
         for name, host in self.running.items():
             refused = {server for server, _ in self.knows[name].revoked - self.cancelled}
-            assert refused <= host.authorizer.revoked_keys.keys(), f"{name} has forgotten a revocation"
+            assert refused <= host.revocation_list.revoked_keys.keys(), f"{name} has forgotten a revocation"
             with suppress(SsodError):
                 (ciphertext,) = host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
                 key_id = envelope.read_envelope_key_id(envelope.envelope_from_text(ciphertext))
@@ -164,7 +164,7 @@ class Model:
 
     def enrolled(self) -> list[Host]:
         """The enrolled servers that nobody refuses."""
-        refused = {name for host in self.running.values() for name in host.authorizer.revoked_keys}
+        refused = {name for host in self.running.values() for name in host.revocation_list.revoked_keys}
         return [self.running[name] for name in self.running["m1"].node.view.enrolled if name not in refused]
 
     async def recover(self) -> None:

@@ -238,7 +238,7 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
         sealed_keyring = m1.sealed_keyring()
         assert sealed_keyring is not None
         assert sealed_keyring.current.id == environment.current_key_id
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(NotBackedUp):
             m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         with pytest.raises(MasterSecretExists):

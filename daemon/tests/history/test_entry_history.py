@@ -362,7 +362,7 @@ def test_versions_are_listed_on_a_new_connection(on_servers: OnServers) -> None:
 
     async def scenario(master: Host, _other: Host) -> None:
         await write(master, "c", {"password": "first"})
-        application = await master.authorizer.load_application("store")
+        application = await master.policy.load_application("store")
         master.database.replace_connections()
         assert len(HistoryRepository(master.database).list_versions(application, config("c"), ALL_TIMES)) == 1
 

@@ -123,7 +123,7 @@ def test_an_application_comes_back_with_the_new_names(play: Play) -> None:
         await define(master, "lost", contact="somebody")
         put_under_pruned_secret(master, "lost", "application", "lost")
         recover(master, {"user:ann": "user:anna", "user:owner": "user:boss"})
-        await master.authorizer.reload()
+        await master.policy.reload()
         for name, time in (("people", before), ("store", None)):
             await roll_back(master, name, time)
             found = await master.applications.find(name)

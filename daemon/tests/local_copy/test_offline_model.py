@@ -106,7 +106,7 @@ class Model:
                         assert user not in self.seen_removed[server], (server, user)
                         assert int(answer) >= self.served.get((server, name), 0), (server, name)
                         self.served[server, name] = int(answer)
-                        self.offline_answers += host.authorizer.is_policy_copied
+                        self.offline_answers += host.policy.is_copied
 
 
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(each, marks=pytest.mark.slow) for each in range(3, 7))])

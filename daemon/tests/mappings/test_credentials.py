@@ -38,7 +38,7 @@ async def start_bank_servers(world: World) -> tuple[Host, Host]:
     m1, s1 = await world.servers("m1", "s1")
     m1.application_repository.put(BANK, None)
     for host in (m1, s1):
-        await host.authorizer.reload()
+        await host.policy.reload()
     await put(m1, credentials={"pin": "1234"})
     return m1, s1
 
@@ -187,7 +187,7 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
     async def scenario(world: World) -> None:
         m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(flags=Flags(credential_cache=False)), None)
-        await s1.authorizer.reload()
+        await s1.policy.reload()
         s1.feed.mark_connected()
         await s1.credentials.look_up_own(ALICE, "bank")
         await put(m1, credentials={"pin": "5678"})
@@ -231,7 +231,7 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
         m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
         for host in (m1, s1):
-            await host.authorizer.reload()
+            await host.policy.reload()
             host.feed.mark_connected()
 
         async def account_after(principal: str) -> str:
@@ -255,7 +255,7 @@ def test_users_have_no_own_mapping_in_an_application_for_groups(run: Run) -> Non
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(BANK._replace(type=ApplicationType.GROUP), None)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         for act in (
             lambda: m1.mappings.get_own(ALICE, "bank"),
             lambda: m1.mappings.put_own(ALICE, "bank", MappingSpec("user:alice", "A"), dry_run=False),
@@ -272,7 +272,7 @@ def test_retired_secret_encrypts_no_ticket_after_a_rollback_of_the_database(run:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
         m1.application_repository.put(BANK, None)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         retired, night = m1.node.keyring_for_decryption(), timeline.snapshot()
         await timeline.rotate(m1)
         await timeline.settle()

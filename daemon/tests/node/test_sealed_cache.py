@@ -37,7 +37,7 @@ async def restart_s1(world: World) -> Host:
     restarted = world.host("s1")
     await restarted.ha.keyring_store.load()
     await restarted.ha.fetcher.refresh()
-    await restarted.authorizer.reload()
+    await restarted.policy.reload()
     return restarted
 
 
@@ -285,7 +285,7 @@ def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
         await restarted.ha.keyring_store.load()
         assert "the token is not there" in restarted.warnings[0]
         await restarted.ha.fetcher.refresh()
-        await restarted.authorizer.reload()
+        await restarted.policy.reload()
         assert decrypts(restarted, sealed)
         assert restarted.node.health.can_encrypt
         assert "the token is not there" in (restarted.node.seal.problem or "")

@@ -69,7 +69,7 @@ def test_a_row_that_is_edited_during_its_adoption_gets_no_valid_signature(run: R
         shown = repository.check_page(APPLICATIONS, None, 10).failed
         timeline.sql("""UPDATE application SET users = '["user:ann", "user:eve"]' WHERE name = 'store'""")
         repository.adopt(APPLICATIONS, shown)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(m1)
 

@@ -122,7 +122,7 @@ def test_a_malformed_application_is_rejected_and_can_be_written_again(run: Run, 
         (m1,) = await timeline.begin("m1")
         await fill(m1)
         timeline.sql(f"UPDATE application SET {column} = ? WHERE name = 'store'", content)  # noqa: S608  constants
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(m1, BOB)
         assert [row.name for row in await adopt(m1, dry_run=True)] == ["store"]
@@ -149,7 +149,7 @@ def test_a_withdrawal_counts_although_the_rights_cannot_be_read(run: Run) -> Non
         with pytest.raises(DatabaseUnavailable):
             await read_value(s1, BOB)
         assert not s1.authorizer.has_right(BOB.caller, "manage secret", None)
-        assert s1.authorizer.cached_application("erp") is not None
+        assert s1.policy.cached_application("erp") is not None
 
     run(scenario)
 
@@ -213,7 +213,7 @@ def test_an_older_row_cannot_hide_a_user_from_a_change(run: Run) -> None:
         without_bob()
         await put_application(m1, "store", "user:ann")
         with_bob()
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(m1, BOB)
 

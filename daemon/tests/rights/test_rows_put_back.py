@@ -93,7 +93,7 @@ def test_a_tightened_setting_stays_tight_after_a_restore_and_its_repair(run: Run
         night = timeline.snapshot()
         await put_application(m1, "erp", "user:ann", kind="individual", tickets_allowed=False)
         timeline.restore_database(night)
-        for step in (m1.authorizer.reload, lambda: m1.repair.repair(ADMIN, dry_run=False)):
+        for step in (m1.policy.reload, lambda: m1.repair.repair(ADMIN, dry_run=False)):
             await step()
             with pytest.raises(TicketsNotAllowed):
                 await m1.tickets.issue(ANN, "erp")
@@ -117,7 +117,7 @@ def test_a_restore_keeps_the_rights_that_were_granted_again(run: Run) -> None:
         await assert_filled(await timeline.start("m1"))
         await put_application(s1 := await timeline.start("s1"), "store", "user:bob")
         timeline.restore_database(night)
-        await s1.authorizer.reload()
+        await s1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(s1, ANN)
 
@@ -133,7 +133,7 @@ def test_a_new_application_with_the_same_name_does_not_bring_back_the_old_users(
         await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await put_application(m1, "store", "user:ann")
         timeline.restore_database(night)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(m1, BOB)
 
@@ -242,7 +242,7 @@ def test_a_forged_row_cannot_hide_the_real_one_from_a_removal(run: Run) -> None:
         timeline.sql("UPDATE application SET signature = NULL WHERE name = 'store'")
         assert "the row that was rejected is replaced" in await put_application(m1, "store", "user:ann")
         timeline.restore_database(night)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(Forbidden):
             await read_value(m1, BOB)
 
@@ -316,7 +316,7 @@ def test_writers_and_readers_at_the_same_time_raise_no_alarm(run: Run) -> None:
         writing = asyncio.create_task(write())
         while not writing.done():
             for host in (m1, s1):
-                await asyncio.gather(host.authorizer.reload(), read_value(host), host.exporter.export_page(ADMIN, None))
+                await asyncio.gather(host.policy.reload(), read_value(host), host.exporter.export_page(ADMIN, None))
                 assert host.node.rights.problems == {}
         await writing
 

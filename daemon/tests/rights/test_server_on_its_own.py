@@ -22,12 +22,12 @@ def test_each_kind_of_withdrawn_right_is_dropped_from_memory(run: Run) -> None:
         (m1,) = await world.servers("m1")
         await fill(m1)
         await put_application(m1, "third", "user:ann")
-        authorizer = m1.authorizer
-        authorizer.drop_withdrawn(["application/store/enabled", "application/erp", "application/third/users/user:bob"])
-        authorizer.drop_withdrawn(["application/unknown"])
-        assert [name for name in ("store", "erp", "third") if authorizer.cached_application(name)] == ["third"]
+        authorizer, policy = m1.authorizer, m1.policy
+        policy.drop_withdrawn(["application/store/enabled", "application/erp", "application/third/users/user:bob"])
+        policy.drop_withdrawn(["application/unknown"])
+        assert [name for name in ("store", "erp", "third") if policy.cached_application(name)] == ["third"]
         authorizer.require_sso_enabled()
-        authorizer.drop_withdrawn(["environment/1"])
+        policy.drop_withdrawn(["environment/1"])
         with pytest.raises(SsoDisabled):
             authorizer.require_sso_enabled()
 

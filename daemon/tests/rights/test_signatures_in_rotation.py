@@ -66,20 +66,20 @@ def test_a_server_that_has_missed_the_rotation_keeps_the_rights_that_it_has_chec
         m1, s1 = await timeline.begin("m1", "s1")
         await fill(m1)
         await assert_filled(s1)
-        ciphertexts = s1.encryption.encrypt(ANN, await s1.authorizer.load_application("store"), "c", [b"value"])
+        ciphertexts = s1.encryption.encrypt(ANN, await s1.policy.load_application("store"), "c", [b"value"])
         world.network.disconnected.add("s1")
         await timeline.rotate(m1)
         await re_encrypt(m1)
         await put_application(m1, "new", "user:ann")
         world.network.disconnected.add("m1")
         await timeline.poll(s1)
-        assert s1.encryption.decrypt(ANN, await s1.authorizer.load_application("store"), "c", ciphertexts) == [b"value"]
+        assert s1.encryption.decrypt(ANN, await s1.policy.load_application("store"), "c", ciphertexts) == [b"value"]
         with pytest.raises(NoKeyring, match="lacks the master secret"):
-            await s1.authorizer.load_application("new")
+            await s1.policy.load_application("new")
         assert s1.node.rights.problems == {}
         world.network.disconnected.clear()
         await timeline.settle()
-        assert (await s1.authorizer.load_application("new")).users == ("user:ann",)
+        assert (await s1.policy.load_application("new")).users == ("user:ann",)
 
     run(scenario)
 
@@ -97,7 +97,7 @@ def test_the_repair_signs_the_rights_from_before_a_prune_that_the_master_remembe
         assert signing_keys(timeline) == {new}
         await timeline.start("m1")
         s1 = await timeline.start("s1")
-        assert s1.encryption.encrypt(ADMIN, await s1.authorizer.load_application(APP.name), "c", [b"value"])
+        assert s1.encryption.encrypt(ADMIN, await s1.policy.load_application(APP.name), "c", [b"value"])
 
     run(scenario)
 
@@ -123,7 +123,7 @@ def test_a_database_from_before_a_prune_needs_the_pruned_secret_or_an_adoption(r
             assert {row.cause for row in await adopt(m1)} == {"unchecked"}
             await timeline.prune(m1)
         await timeline.settle()
-        assert s1.encryption.encrypt(ADMIN, await s1.authorizer.load_application(APP.name), "c", [b"value"])
+        assert s1.encryption.encrypt(ADMIN, await s1.policy.load_application(APP.name), "c", [b"value"])
         assert m1.node.view.lost_changes.describe(m1.node.keyring) is None
 
     run(scenario)

@@ -56,7 +56,7 @@ async def create_application(master: Host, *others: Host) -> None:
     with master.database.transaction() as connection:
         connection.execute(delete(t.old_version))  # these tests count only values, not the replaced definition
     for host in (master, *others):
-        await host.authorizer.reload()
+        await host.policy.reload()
 
 
 def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:

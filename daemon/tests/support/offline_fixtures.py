@@ -55,7 +55,7 @@ class Site(Timeline):
         await host.offline.step()
         await host.rights_monitor.apply_news()
         with suppress(DatabaseUnavailable):
-            await host.authorizer.reload()
+            await host.policy.reload()
         while await host.copy_follower.step():
             pass
         await drain()

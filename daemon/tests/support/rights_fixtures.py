@@ -40,7 +40,7 @@ async def fill(host: Host) -> None:
 
 
 async def assert_filled(host: Host, value: str = "first") -> None:
-    await host.authorizer.reload()
+    await host.policy.reload()
     assert await read_value(host) == value
     assert (await host.credentials.look_up_own(ANN, "erp")).credentials == {"x": "pw"}
     assert await host.roles.list_roles(ANN)

@@ -19,7 +19,9 @@ from sqlalchemy import Connection, Engine
 from waiting import LIMIT
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED, Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.access.repository import AccessRepository
+from ssod.access.revocation_list import RevocationList
 from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.common.change_feed import ChangeFeed
@@ -228,9 +230,9 @@ class Network:
 
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
-        if one in self.hosts[other].authorizer.revoked_keys:
+        if one in self.hosts[other].revocation_list.revoked_keys:
             raise PeerRefusedAsRevoked(f"{other} answered 403: the certificate is revoked")
-        if other in self.hosts[one].authorizer.revoked_keys:
+        if other in self.hosts[one].revocation_list.revoked_keys:
             raise PeerFailed(f"{other} is not trusted")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
@@ -316,9 +318,11 @@ class Host(Services):
         self.config_repository = ConfigRepository(self.database)
         self.takeover_repository = TakeoverRepository(self.database)
         self.access_repository = AccessRepository(self.database)
-        self.authorizer = Authorizer(
-            self.access_repository, self.executor, RoleGrants(frozenset({"group:admins"})), self.audit, self._update_revocation
+        self.revocation_list = RevocationList(self._update_revocation)
+        self.policy = PolicyCache(
+            self.access_repository, self.executor, RoleGrants(frozenset({"group:admins"})), self.revocation_list
         )
+        self.authorizer = Authorizer(self.policy, self.audit)
         self.on_record_certificate: Callable[[], None] = lambda: None
         peers = PeerLink(world.network, name)
         self.ha = HaServices(
@@ -330,7 +334,7 @@ class Host(Services):
                 world.root / f"{name}.ledger",
                 self.executor,
                 self.warnings.append,
-                self.authorizer.set_ledger_revocations,
+                self.revocation_list.set_ledger_revocations,
             ),
         )
         self.environment, self.servers = self.ha.environment, self.ha.servers
@@ -340,12 +344,14 @@ class Host(Services):
         directory, self.copy_executor = world.root / f"{name}.state", BlockingExecutor(1)
         directory.mkdir(exist_ok=True)
         self.copy = LocalCopy(self.node, directory, world.offline_max_age, self.copy_executor, self.warnings.append, has_file=True)
-        self.authorizer.use_copy(self.copy)
+        self.policy.use_copy(self.copy)
         self.context = ServiceContext(
             node=self.node,
             ha=self.ha,
             database=self.database,
             authorizer=self.authorizer,
+            policy=self.policy,
+            revocation_list=self.revocation_list,
             ssod_certificates=SsodCertificates(self.node, self.executor),
             audit=self.audit,
             feed=self.feed,
@@ -365,7 +371,7 @@ class Host(Services):
         self.on_record_certificate()
 
     def _update_revocation(self) -> None:
-        self.node.certificate.set_revoked(START_TIME if self.node.state.server in self.authorizer.revoked_keys else None)
+        self.node.certificate.set_revoked(START_TIME if self.node.state.server in self.revocation_list.revoked_keys else None)
 
     def sealed_keyring(self) -> Keyring | None:
         """The keyring that is sealed on this host's disk."""
@@ -414,7 +420,7 @@ class World:
         for host in hosts:
             await host.ha.fetcher.refresh_now()
             await host.rights_monitor.apply_news()
-            await host.authorizer.reload()
+            await host.policy.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:
         return SealedCopy(

@@ -89,7 +89,7 @@ class Timeline:
         """Run each loop of a server once."""
         await host.ha.fetcher.refresh()
         await host.rights_monitor.apply_news()
-        await host.authorizer.reload()
+        await host.policy.reload()
         await host.ha.ledger_sync.retry_if_incomplete()
         await drain()
 

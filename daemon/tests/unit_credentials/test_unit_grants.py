@@ -34,7 +34,7 @@ APPLICATION = APP._replace(fields=(Field("host"), Field("password")))
 async def host_with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(APPLICATION, 1)
-    await m1.authorizer.reload()
+    await m1.policy.reload()
     await m1.config_writer.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, WriteOptions(if_version=0), dry_run=False)
     repository = UnitCredentialRepository(m1.database)
     units = UnitCredentialService(m1.context, repository, m1.configs)
@@ -66,7 +66,7 @@ def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, units = await host_with_grant(world)
         m1.application_repository.put(APPLICATION._replace(enabled=False), 2)
-        await m1.authorizer.reload()
+        await m1.policy.reload()
         with pytest.raises(ApplicationDisabled):
             await units.load_value(UNIT, "job.service", "key")
 

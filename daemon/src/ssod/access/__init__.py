@@ -1,1 +1,1 @@
-"""Decides who may do what: the authorizer, roles, revoked certificates, and the switch that disables SSO."""
+"""Decides who may do what: the authorizer, its policy, roles, revoked certificates, and the switch that disables SSO."""

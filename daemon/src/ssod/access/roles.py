@@ -5,6 +5,7 @@ this server.
 from collections.abc import Sequence
 
 from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
@@ -23,9 +24,12 @@ def require_no_lockout(caller: Caller, grants: RoleGrants) -> None:
 
 
 class RoleService:
-    def __init__(self, repository: AccessRepository, authorizer: Authorizer, executor: BlockingExecutor) -> None:
+    def __init__(
+        self, repository: AccessRepository, authorizer: Authorizer, policy: PolicyCache, executor: BlockingExecutor
+    ) -> None:
         self._repository = repository
         self._authorizer = authorizer
+        self._policy = policy
         self._executor = executor
 
     async def list_roles(self, call: Call) -> list[schemas.Role]:
@@ -46,22 +50,22 @@ class RoleService:
         desired = frozenset(map(check_principal, principals))
         stored = await self._read_stored_members()
         reject_joined_principals(sorted(desired - stored[role]))
-        require_no_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}) | self._authorizer.configured_grants)
+        require_no_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}) | self._policy.configured_grants)
         before = stored[role]
         has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in self._repository.rights.problems)
         if (desired != before or has_rejected_rows) and not dry_run:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.replace_role_members, role, desired)
-            await self._authorizer.reload_after_change([])
+            await self._policy.reload_after_change([])
         changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
         return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
 
     async def _read_stored_members(self) -> dict[str, frozenset[str]]:
         """Raises NoKeyring if this server cannot check them."""
-        await self._authorizer.reload([])
-        if self._authorizer.unchecked_grants != RoleGrants():
+        await self._policy.reload([])
+        if self._policy.unchecked_grants != RoleGrants():
             raise self._repository.rights.missing_secret_error()
-        return self._authorizer.stored_grants.members_by_role()
+        return self._policy.stored_grants.members_by_role()
 
     def _configured_members(self, role: str) -> list[str]:
-        return sorted(self._authorizer.configured_grants.members_by_role()[role])
+        return sorted(self._policy.configured_grants.members_by_role()[role])

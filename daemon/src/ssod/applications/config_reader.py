@@ -121,7 +121,7 @@ class ConfigReader(ServiceBase):
         )
 
     async def list_configs(self, call: Call, application_name: str) -> list[ConfigSummary]:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_configs, application.name)
 
@@ -172,7 +172,7 @@ class ConfigReader(ServiceBase):
         """Like `get_response`, but only if the answer is in the cache, and `version` is 0 or the current one. Otherwise, return
         None and do nothing.
         """
-        application = self._authorizer.cached_application(application_name)
+        application = self._policy.cached_application(application_name)
         cached = self._cache.get_fresh((application_name, (name,)))
         if application is None or cached is None:
             return None
@@ -203,7 +203,7 @@ class ConfigReader(ServiceBase):
         """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `client_etags`, the
         caller already has this answer, and gets no body.
         """
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         key = (application.name, (name,))
         read = await self._read_through_cache(application, name)
@@ -223,7 +223,7 @@ class ConfigReader(ServiceBase):
 
     async def current_version(self, call: Call, application_name: str, name: str, wanted: int) -> int:
         """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorize_read(call, application, reveal=True)
         cached = self._cache.get_fresh((application.name, (name,)))
         if cached is not None and cached.record.version < wanted:  # the notification of that write may still be on its way
@@ -232,7 +232,7 @@ class ConfigReader(ServiceBase):
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         return self._audit_and_decrypt(permit, application, await self._read_through_cache(application, name), reveal=reveal)
 
@@ -253,7 +253,7 @@ class ConfigReader(ServiceBase):
 
     async def reveal_field(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.require_application_enabled(application)
         envelope = (await self._read_through_cache(application, name)).cached.record.envelopes.get(field)
         if envelope is None:

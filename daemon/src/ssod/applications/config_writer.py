@@ -44,7 +44,7 @@ class ConfigWriter(ServiceBase):
         """Store the values as a new version, unless the stored ones are the same. Without `if_version`, this never conflicts with
         another write.
         """
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         require_valid_name("configuration", name)
         subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
@@ -91,7 +91,7 @@ class ConfigWriter(ServiceBase):
         """Move a configuration into the history, and return its version. Raises ConfigNotFound, also if `version` is
         neither 0 nor the current one.
         """
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         self._require_keyring_for_history(application)
         if dry_run:

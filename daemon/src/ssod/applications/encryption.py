@@ -99,7 +99,7 @@ class EncryptionService(ServiceBase):
     async def selftest(self, call: Call) -> tuple[str, float]:
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
-        await self._authorizer.ensure_loaded()  # until it has read the database once, this server refuses every program
+        await self._policy.ensure_loaded()  # until it has read the database once, this server refuses every program
         self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("selftest", "", keyring.current.id.hex()))
         started = self._node.clock.monotonic()
         place, value = CiphertextPlace("", "selftest", "", ""), self._random(32)

@@ -29,10 +29,10 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
 
     @route("POST", "/v1/encrypt", "Encrypt a value", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS), read_only=True)
     def encrypt(self, request: Request, body: EncryptBody) -> schemas.Ciphertext | Awaitable[schemas.Ciphertext]:
-        application = self._authorizer.cached_application(body.application)
+        application = self._policy.cached_application(body.application)
         if application is None:
             return handle_after_prerequisite(
-                partial(self._authorizer.load_application, body.application), partial(self.encrypt, request, body)
+                partial(self._policy.load_application, body.application), partial(self.encrypt, request, body)
             )
         try:
             (ciphertext,) = self._encryption.encrypt(request.call, application, body.context, (body.plaintext,))
@@ -50,10 +50,10 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
         read_only=True,
     )
     def decrypt(self, request: Request, body: DecryptBody) -> schemas.Plaintext | Awaitable[schemas.Plaintext]:
-        application = self._authorizer.cached_application(body.application)
+        application = self._policy.cached_application(body.application)
         if application is None:
             return handle_after_prerequisite(
-                partial(self._authorizer.load_application, body.application), partial(self.decrypt, request, body)
+                partial(self._policy.load_application, body.application), partial(self.decrypt, request, body)
             )
         (plaintext,) = self._encryption.decrypt(request.call, application, body.context, (body.ciphertext,))
         return schemas.Plaintext(plaintext)
@@ -61,7 +61,7 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
     @route("POST", "/v1/encrypt-batch", "Encrypt up to 1,000 values", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS))
     async def encrypt_batch(self, request: Request, body: EncryptBatchBody) -> schemas.Ciphertexts:
         name = body.application
-        application = self._authorizer.cached_application(name) or await self._authorizer.load_application(name)
+        application = self._policy.cached_application(name) or await self._policy.load_application(name)
         if not self._node.is_attached:
             await self._encryption.keyring_for_encryption()
         return schemas.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts))
@@ -76,5 +76,5 @@ class EncryptionRoutes(ServiceBase, RouteGroup):
     )
     async def decrypt_batch(self, request: Request, body: DecryptBatchBody) -> schemas.Plaintexts:
         name = body.application
-        application = self._authorizer.cached_application(name) or await self._authorizer.load_application(name)
+        application = self._policy.cached_application(name) or await self._policy.load_application(name)
         return schemas.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts))

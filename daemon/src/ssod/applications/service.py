@@ -35,7 +35,7 @@ class ApplicationService(ServiceBase):
         self._replanner = Replanner()
 
     async def list_visible(self, caller: Caller) -> list[Application]:
-        await self._authorizer.reload([])
+        await self._policy.reload([])
         applications = await self._executor(self._repository.list_all)
         return [a for a in applications if self._authorizer.has_right(caller, "read application", a)]
 
@@ -143,14 +143,14 @@ class ApplicationService(ServiceBase):
             await self._delete_marked_data(permit, after.name)
             application = await self._executor(put, application.version, cleared=application.deleting)
         permit.audit_new_version(after.name, application.version, changed_properties(before, after))
-        await self._authorizer.reload_after_change([after.name])
+        await self._policy.reload_after_change([after.name])
         return application
 
     async def _delete_marked_data(self, permit: Permit, name: str) -> None:
         """Delete the data of this application that is marked for deletion. Nobody can read marked data. If the deletion is
         interrupted, the next request to change or delete the application continues it.
         """
-        await self._authorizer.reload([name])
+        await self._policy.reload([name])
         cursor: DeletionCursor | None = DELETION_START_CURSOR
         while cursor is not None:
             cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit))
@@ -203,5 +203,5 @@ class ApplicationService(ServiceBase):
             while not gone:
                 await self._delete_marked_data(permit, name)
                 gone = await self._executor(self._repository.delete, name, with_data=True, resume=True, author=author)
-            await self._authorizer.reload_after_change([name])
+            await self._policy.reload_after_change([name])
         return describe_data_deletions(counts)

@@ -49,7 +49,7 @@ class WatchRoutes(ServiceBase, RouteGroup):
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.query_seconds("wait", MAX_LONG_POLL_SECONDS)
         if application is not None:
-            watched = await self._authorizer.load_application(application)
+            watched = await self._policy.load_application(application)
             self._authorizer.authorize(request.call, "list configuration", watched, audit="never")
         if after is None:
             return schemas.Watched(self._feed.cursor, [], lost=False)
@@ -73,6 +73,6 @@ class WatchRoutes(ServiceBase, RouteGroup):
     def _may_see_change(self, caller: Caller, change: Change, application: str | None) -> bool:
         if application is not None and change.application not in ("", application):
             return False
-        cached = self._authorizer.cached_application(change.application)
+        cached = self._policy.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
         return self._authorizer.has_right(caller, _READ_RIGHT_BY_CHANGE_KIND[change.kind], cached)

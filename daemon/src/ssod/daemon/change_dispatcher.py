@@ -4,7 +4,7 @@ lost, logs that and connects again.
 
 import asyncio
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.db.change_listener import SQLITE_CHANGE_POLL_INTERVAL, ChangeListener, ChangesMissed, open_change_listener
@@ -27,14 +27,14 @@ class ChangeDispatcher:
         self,
         database: Database,
         feed: ChangeFeed,
-        authorizer: Authorizer,
+        policy: PolicyCache,
         executor: BlockingExecutor,
         environment_changed: asyncio.Event,
     ) -> None:
         """Do not use `executor` for anything else. Its thread may be blocked for a while if the host of the database is gone."""
         self._database = database
         self._feed = feed
-        self._authorizer = authorizer
+        self._policy = policy
         self._executor = executor
         self.environment_changed = environment_changed
         self._listener: ChangeListener | None = None
@@ -164,7 +164,7 @@ class ChangeDispatcher:
         self._access_outdated.clear()
         changed, self._changed_applications = self._changed_applications, set()
         try:
-            await self._authorizer.reload(changed)
+            await self._policy.reload(changed)
         except BaseException as error:
             self._mark_access_outdated(changed)  # try again soon, because somebody may have lost a role
             if not isinstance(error, DatabaseUnavailable):

@@ -31,7 +31,7 @@ class ServerEndpoints:
         shared = AppContext(
             callers=CallerResolver(
                 context.node.clock,
-                context.authorizer.reject_revoked_certificate,
+                context.revocation_list.reject_revoked_certificate,
                 borrows_server_name=context.ssod_certificates.borrows_server_name,
             ),
             tracking_prefix=os.urandom(4).hex(),

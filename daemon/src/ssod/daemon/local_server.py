@@ -6,7 +6,9 @@ from functools import partial
 from pathlib import Path
 
 from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.access.repository import AccessRepository
+from ssod.access.revocation_list import RevocationList
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.api.peer_client import PeerClient
 from ssod.common.change_feed import ChangeFeed
@@ -38,10 +40,10 @@ from ssod.system.clock import SystemClock
 class LocalServer:
     def __init__(self, config: Config, resources: DaemonResources, on_revocations_changed: Callable[[], None]) -> None:
         database, audit, disk, clock = resources.database, resources.audit, resources.disk_executor, SystemClock()
-        access = AccessRepository(database)
-        authorizer = Authorizer(access, resources.database_executor, config.grants, audit, on_revocations_changed)
+        revocation_list = RevocationList(on_revocations_changed)
+        policy = PolicyCache(AccessRepository(database), resources.database_executor, config.grants, revocation_list)
         state = ServerHaState(config.server.name, config.master.refresh_interval, since=clock.now())
-        node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
+        node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, policy.is_loaded)
         node.rights.set_checked(config.check_rights)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
         self.renewal_watch = RenewalWatch(
@@ -51,22 +53,24 @@ class LocalServer:
         ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys, is_checked=config.check_rights)
         self.peers = PeerClient(
             lambda: certificate.loaded.client,
-            authorizer.reject_revoked_certificate,
+            revocation_list.reject_revoked_certificate,
             certificate.problem_as_tls_client,
             ssod_certificates.require,
         )
         ports = HaDependencies(database, resources.sync_executor, self.peers, audit, certificate.record_in_database, log.warning)
         ledger = Path(config.server.state_directory) / LEDGER_FILE
-        ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
+        ledger_store = LedgerStore(node, ledger, disk, log.warning, revocation_list.set_ledger_revocations)
         self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
         directory, has_file = Path(config.server.state_directory), database.dialect_name == "postgresql"
         self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, has_file=has_file)
-        authorizer.use_copy(self.copy)
+        policy.use_copy(self.copy)
         self.context = ServiceContext(
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
             database=database,
-            authorizer=authorizer,
+            authorizer=Authorizer(policy, audit),
+            policy=policy,
+            revocation_list=revocation_list,
             ssod_certificates=ssod_certificates,
             audit=audit,
             feed=ChangeFeed(lambda: os.urandom(8).hex()),

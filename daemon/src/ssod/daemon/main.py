@@ -53,7 +53,7 @@ class Daemon:
         context = self._context = self._server.context
         self._endpoints = ServerEndpoints(self._server, resources.audit, sockets)
         self._dispatcher = ChangeDispatcher(
-            context.database, context.feed, context.authorizer, resources.listener_executor, resources.environment_changed
+            context.database, context.feed, context.policy, resources.listener_executor, resources.environment_changed
         )
         self._keyring_poller = KeyringPoller(context.ha, lambda: random.SystemRandom().uniform(0.9, 1.1))
         count_event, snapshots = self._server.services.metrics.count_event_delivery, self._server.services.snapshots.monitor
@@ -101,9 +101,9 @@ class Daemon:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
                 await ha.fetcher.refresh()
                 await self._server.services.offline.step()
-                if not self._context.authorizer.is_policy_copied:
+                if not self._context.policy.is_copied:
                     with suppress(SsodError):
-                        await self._context.authorizer.reload()
+                        await self._context.policy.reload()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
@@ -114,7 +114,7 @@ class Daemon:
 
     def _start_loops(self) -> None:
         context, dispatcher = self._context, self._dispatcher
-        database_poller = DatabasePoller(context.ha, context.authorizer, self._keyring_poller, context.database, dispatcher)
+        database_poller = DatabasePoller(context.ha, context.policy, self._keyring_poller, context.database, dispatcher)
         for step in (database_poller.poll, self._keyring_poller.poll, dispatcher.listen, dispatcher.reload_access):
             self._spawn(repeat_forever(step))
         for loop in (
@@ -154,7 +154,7 @@ class Daemon:
 
     def _apply_revocations(self) -> None:
         """Call this when the list of revoked certificates has changed. This server's own certificate may be on it."""
-        revoked, cache = self._context.authorizer.revoked_keys, self._context.ha.keyring_store.cache
+        revoked, cache = self._context.revocation_list.revoked_keys, self._context.ha.keyring_store.cache
         own = revoked.get(self._server.certificate.identity.key)
         self._context.node.certificate.set_revoked(own.revoked_at if own is not None else None)
         self._endpoints.api.disconnect_revoked(revoked)
@@ -203,7 +203,7 @@ class Daemon:
         self._server.certificate.replace(config.tls, material)
         self._context.ssod_certificates.configure(config.tls.server_keys, material.server_keys, is_checked=config.check_rights)
         self._apply_revocations()
-        self._context.authorizer.set_configured_grants(config.grants)
+        self._context.policy.set_configured_grants(config.grants)
         await self._apply_check_rights(config.check_rights)
         self._dispatcher.invalidate_access()
         self._context.node.configure(create_node_settings(self._config.server, config.master))

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.core.ha.events import RefreshIntervalChanged
 from ssod.core.ha.state import Mastership
 from ssod.daemon.change_dispatcher import ChangeDispatcher
@@ -42,7 +42,7 @@ class DatabasePoller:
     def __init__(
         self,
         ha: HaServices,
-        authorizer: Authorizer,
+        policy: PolicyCache,
         keyring_poller: KeyringPoller,
         database: Database,
         dispatcher: ChangeDispatcher,
@@ -51,7 +51,7 @@ class DatabasePoller:
         self._database = database
         self._dispatcher = dispatcher
         self._reads: dict[asyncio.Task[Environment | None], float] = {}
-        self._authorizer = authorizer
+        self._policy = policy
         self._keyring_poller = keyring_poller
 
     async def poll(self) -> None:
@@ -60,7 +60,7 @@ class DatabasePoller:
         self._dispatcher.set_database_reachable(reachable=reachable)
         if reachable and not self._dispatcher.is_listening:
             with suppress(DatabaseUnavailable):  # the next read reports it
-                await self._authorizer.reload()
+                await self._policy.reload()
         # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
         started = time.monotonic()
         self._keyring_poller.switch_if_master_changed()

@@ -89,8 +89,8 @@ class Services:
         self.metrics = Metrics(
             context.node, certificate_expires, self.re_encryption_counter, self.snapshots.monitor, self.describe_copy
         )
-        self.roles = RoleService(access, context.authorizer, context.executor)
-        self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
+        self.roles = RoleService(access, context.authorizer, context.policy, context.executor)
+        self.sso = SsoSwitch(access, context.authorizer, context.policy, context.executor, context.node.clock)
         rights = RightsRepository(database)
         self.rights_monitor, self.adoption = RightsMonitor(context, rights), AdoptionService(context, rights)
         self.revocations = RevocationService(context, CertificateRepository(database))

@@ -118,7 +118,7 @@ class StoreImporter(ServiceBase):
         ]
         if rows.roles:
             try:
-                require_no_lockout(caller, RoleGrants.from_members(before.roles | rows.roles) | self._authorizer.configured_grants)
+                require_no_lockout(caller, RoleGrants.from_members(before.roles | rows.roles) | self._policy.configured_grants)
             except WouldLockOutCaller as error:
                 conditions.append(f"{error.detail}: {error.next_step}")
         return conditions
@@ -129,7 +129,7 @@ class StoreImporter(ServiceBase):
         else:
             await self._re_encrypt_and_write(permit, new, replaced, None)
         # Read only these applications. A large import has many parts, and would get slower if each part reads all applications.
-        await self._authorizer.reload_after_change([each.name for each in (*new.applications, *replaced.rows.applications)])
+        await self._policy.reload_after_change([each.name for each in (*new.applications, *replaced.rows.applications)])
 
     async def _re_encrypt_and_write(self, permit: Permit, new: StoreRows, replaced: ReplacedRows, keyring: Keyring | None) -> None:
         key_id = keyring.current.id if keyring else None

@@ -127,7 +127,7 @@ class RepairService(ServiceBase):
         if has_losses and not dry_run:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
-            await self._authorizer.reload()
+            await self._policy.reload()
             await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
         return rows
 

@@ -59,7 +59,7 @@ class Restorer(ServiceBase):
         try:
             versions = await self._encryption.write_with_current_keyring(write) if changes and not dry_run else {}
         except VersionConflict:
-            await self._authorizer.reload([application.name])  # the notification of its change may still be on its way
+            await self._policy.reload([application.name])  # the notification of its change may still be on its way
             raise
         for step in changes:
             if step.name in versions and step.action != "delete":

@@ -74,7 +74,7 @@ class HistoryService(ServiceBase):
         self._replanner = Replanner()
 
     async def _authorize(self, call: Call, entry: Entry, right: str) -> tuple[Permit, Application]:
-        application = await self._authorizer.load_application(entry.application)
+        application = await self._policy.load_application(entry.application)
         return self._authorizer.authorize(call, right, application, audit="later"), application
 
     async def _visible_periods(self, permit: Permit, application: Application | None) -> Periods:
@@ -116,12 +116,12 @@ class HistoryService(ServiceBase):
         """Up to `limit` changes, newest first. Environment-wide roles also get those of deleted applications."""
         application = None
         if application_name is not None and not self._authorizer.has_right(call.caller, "read history", None):
-            application = await self._authorizer.load_application(application_name)
+            application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "read history", application, audit=("read history", application_name or ""))
         periods = (await self._visible_periods(permit, application)).since(since)
         changes = await self._executor(self._repository.list_changes, application_name, periods, until, limit)
         if not changes and application_name is not None:
-            await self._authorizer.load_application(application_name)  # a mistyped name must not look like "no changes"
+            await self._policy.load_application(application_name)  # a mistyped name must not look like "no changes"
         return changes
 
     async def get_config_version(

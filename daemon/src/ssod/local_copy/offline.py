@@ -54,8 +54,8 @@ class OfflineService(ServiceBase):
             if node.keyring is None and not (node.settings.may_become_master or node.is_attached or copy.is_removed):
                 await self._borrow_keyring()
             if copy.problem() is not None:
-                self._authorizer.forget_copied_policy()
-            elif not self._authorizer.is_policy_copied and await self._authorizer.reload_from_copy(is_first=True):
+                self._policy.forget_copied()
+            elif not self._policy.is_copied and await self._policy.reload_from_copy(is_first=True):
                 self._info(f"serving the local copy of {copy.current_at and copy.current_at.utc:%Y-%m-%dT%H:%M:%SZ}")
 
     async def _list_servers(self) -> None:

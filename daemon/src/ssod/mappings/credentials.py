@@ -49,7 +49,7 @@ class CredentialService(ServiceBase):
 
     async def look_up_own(self, call: Call, application_name: str) -> DecryptedCredentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "look up own credentials", application, audit="later")
         self.require_enabled_application(application)
         sealed, cached_at = await self.find_mapping(application, call.caller, self._node.state.server)

@@ -80,13 +80,13 @@ class MappingService(ServiceBase):
         self._replanner = Replanner()
 
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "list mappings", application, audit=("list mappings", application.name))
         exclusive = requires_unique_external_ids(application.type)
         return await self._executor(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
         return (await self._get_stored(application, principal)).mapping
 
@@ -105,7 +105,7 @@ class MappingService(ServiceBase):
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
@@ -130,7 +130,7 @@ class MappingService(ServiceBase):
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         return await self._replanner.run(partial(self._put_many, permit, application, desired, dry_run=dry_run))
 
@@ -162,7 +162,7 @@ class MappingService(ServiceBase):
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
 
         async def attempt() -> int:
@@ -173,14 +173,14 @@ class MappingService(ServiceBase):
         return await self._replanner.run(attempt)
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "manage own mapping", application, audit="never")
         _require_individual_application(application)
         return await self._get_stored_own(application, call.caller.name)
 
     async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingWriteResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual_application(application)
         return await self._replanner.run(partial(self._put_own, permit, application, desired, dry_run=dry_run))
@@ -209,7 +209,7 @@ class MappingService(ServiceBase):
             ) from None
 
     async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual_application(application)
         return await self._replanner.run(partial(self._delete_own, permit, application, dry_run=dry_run))

@@ -27,7 +27,7 @@ class TicketService(ServiceBase):
 
     async def issue(self, call: Call, application_name: str) -> tuple[str, datetime]:
         """Return a ticket for the caller, as text, and when it expires."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "issue ticket", application, audit="later")
         self._authorizer.authorize(call, "look up own credentials", application, audit="never")
         self._credentials.require_enabled_application(application)
@@ -52,7 +52,7 @@ class TicketService(ServiceBase):
 
     async def redeem(self, call: Call, application_name: str, text: str, sender: str | None) -> DecryptedCredentials:
         """Return the credentials of the caller who requested the ticket. Raises TicketRejected with the reason."""
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "redeem ticket", application, audit="later")
         self._authorizer.require_application_enabled(application)
         self._require_tickets_allowed(application)

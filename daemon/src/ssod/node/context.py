@@ -4,6 +4,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ssod.access.authorizer import Authorizer, Permit
+from ssod.access.policy_cache import PolicyCache
+from ssod.access.revocation_list import RevocationList
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import AuditLogStatus, CopyReader
@@ -24,6 +26,8 @@ class ServiceContext:
     ha: HaServices
     database: Database
     authorizer: Authorizer
+    policy: PolicyCache
+    revocation_list: RevocationList
     ssod_certificates: SsodCertificates
     audit: AuditLogStatus
     feed: ChangeFeed
@@ -42,6 +46,8 @@ class ServiceBase:
         self._node = context.node
         self._node_sync = context.ha.node_sync
         self._authorizer = context.authorizer
+        self._policy = context.policy
+        self._revocation_list = context.revocation_list
         self._executor = context.executor
         self._random = context.random
 

@@ -22,8 +22,8 @@ class PeerAuthenticator(ServiceBase):
             )
         # If the servers are those of the local copy, the ledger has the revocations.
         if self._node.view.last_known is not None or not self._node.view.listed:
-            await self._authorizer.ensure_loaded()
-        self._authorizer.reject_revoked_certificate(peer.key)
+            await self._policy.ensure_loaded()
+        self._revocation_list.reject_revoked_certificate(peer.key)
         await self._ssod_certificates.require(peer, peer.name)
         name = self._find_enrolled_name(peer)
         if name is None:

@@ -62,9 +62,9 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
     def encrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
         body, ignored = _decode_transit_encrypt_body(request.body)
-        application = self._authorizer.cached_application(name)
+        application = self._policy.cached_application(name)
         if application is None:
-            return handle_after_prerequisite(partial(self._authorizer.load_application, name), partial(self.encrypt, request))
+            return handle_after_prerequisite(partial(self._policy.load_application, name), partial(self.encrypt, request))
 
         def encrypt_values(values: Sequence[bytes]) -> list[schemas.Result]:
             return _ciphertext_results(self._encryption.encrypt(request.call, application, context, values))
@@ -92,9 +92,9 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
     def decrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_transit_key_name(request)
         body, ignored = _decode_transit_decrypt_body(request.body)
-        application = self._authorizer.cached_application(name)
+        application = self._policy.cached_application(name)
         if application is None:
-            return handle_after_prerequisite(partial(self._authorizer.load_application, name), partial(self.decrypt, request))
+            return handle_after_prerequisite(partial(self._policy.load_application, name), partial(self.decrypt, request))
 
         def decrypt_values(values: Sequence[str]) -> list[schemas.Result]:
             return [schemas.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]
@@ -119,7 +119,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
         """As in OpenBao, a batch has status 200 even if its values are refused."""
         name, context = _parse_transit_key_name(request)
         body, ignored = _decode_transit_rewrap_body(request.body)
-        application = await self._authorizer.load_application(name)
+        application = await self._policy.load_application(name)
         self._authorizer.authorize(request.call, "encrypt", application, audit="never")
         await self._encryption.keyring_for_encryption()  # decrypt nothing while this server cannot encrypt
 

@@ -49,7 +49,7 @@ class AdoptionService(ServiceBase):
             rows = await self._executor(self._repository.adopt, table, rows)
             if table.values is None:
                 await self._node_sync.sync_and_wait()
-                await self._authorizer.reload()
+                await self._policy.reload()
         following = _Cursor(cursor.table, page.last) if page.last is not None else _Cursor(cursor.table + 1, ())
         text = msgspec.json.encode(following).decode() if following.table < len(_TABLES) else None
         return AdoptedRows(checked=page.checked, rows=[_rejected_row_answer(table, each) for each in rows], next=text)

@@ -77,11 +77,11 @@ class RightsMonitor(ServiceBase):
             [Change("unit-credential", "", "/".join(each[1:3])) for each in parts if each[0] == "unit_credential"]
         )
         try:
-            if not await self._authorizer.reload_from_copy():
-                await self._authorizer.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
+            if not await self._policy.reload_from_copy():
+                await self._policy.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
         except Exception as error:
             # Whoever writes to the database can make this read fail, and must not keep a right in that way.
-            self._authorizer.drop_withdrawn(right for right, each in new.items() if each.is_active)
+            self._policy.drop_withdrawn(right for right, each in new.items() if each.is_active)
             if not isinstance(error, DatabaseUnavailable):
                 raise
         if has_new_keys:
@@ -125,7 +125,7 @@ class RightsMonitor(ServiceBase):
                 page = await self._executor(self._repository.check_page, table, self._cursors.get(name), ROWS_PER_CHECK)
                 self._cursors[name] = page.last
             if self._rights.problems != before:
-                await self._authorizer.reload()  # whoever edits the database announces nothing
+                await self._policy.reload()  # whoever edits the database announces nothing
         except DatabaseUnavailable:
             pass  # DatabasePoller reports this
         finally:

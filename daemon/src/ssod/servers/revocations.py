@@ -21,7 +21,7 @@ class RevocationService(ServiceBase):
     def list_revocations(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""
         self._authorizer.authorize(call, "manage servers", audit="never")
-        return self._authorizer.revocations
+        return self._revocation_list.revocations
 
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificateOfServer if an enrolled server has no other one."""
@@ -31,14 +31,14 @@ class RevocationService(ServiceBase):
         permit.audit("revoke certificate", f"{checked.name} {checked.key}")
         await self._executor(self._repository.revoke, checked, now)
         await self._node_sync.sync_and_wait()
-        await self._authorizer.reload([])
+        await self._policy.reload([])
 
     async def undo_revocation(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
         self._authorizer.authorize(call, "manage servers", audit=("restore certificate", key))
         await self._node_sync.sync_and_wait()
-        await self._authorizer.reload([])
-        revocations = [LedgerRevocation(*each) for each in self._authorizer.revocations if each.key == key]
+        await self._policy.reload([])
+        revocations = [LedgerRevocation(*each) for each in self._revocation_list.revocations if each.key == key]
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._node
@@ -48,7 +48,7 @@ class RevocationService(ServiceBase):
         tags = sign_ledger_records(records, node.keyring, self._random)
         await self._executor(self._repository.cancel_revocation, revocations[0].name, key, tags)
         await self._ledger_sync.add_and_sync(Ledger(node.ledger.environment, records=tuple(records)))
-        await self._authorizer.reload([])
+        await self._policy.reload([])
 
 
 def _validate_revocable_certificate(certificate: Certificate) -> Certificate:

@@ -63,8 +63,8 @@ class ServerRoutes(ServiceBase, RouteGroup):
         name = request.path[0]
         permit.audit("remove server", name)
         await remove_server(self._context, name)
-        await self._authorizer.reload()
-        revoked = [revocation_answer(each) for each in self._authorizer.revocations if each.name == name]
+        await self._policy.reload()
+        revoked = [revocation_answer(each) for each in self._revocation_list.revocations if each.name == name]
         return ServerRemoved(revoked=revoked)
 
     def _server_answer(self, server: ServerRecord) -> Server:

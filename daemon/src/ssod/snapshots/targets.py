@@ -31,7 +31,7 @@ def place_kind(target: Storage | Standby) -> PlaceKind:
 
 def find_targets(config: Config, settings: SnapshotsConfig, context: ServiceContext) -> dict[str, Storage | Standby]:
     """The places by their names."""
-    node, revoked = context.node, frozenset(context.authorizer.revoked_keys)
+    node, revoked = context.node, frozenset(context.revocation_list.revoked_keys)
     targets: dict[str, Storage | Standby] = {
         server_place(name): Standby(name, server.address, config.tls, node.rights.is_checked, revoked)
         for name, server in node.view.enrolled.items()

@@ -77,9 +77,9 @@ class StatusPage(ServiceBase):
                 describe_takeover_pause(each)
                 for each in active_takeover_pauses(node.takeover.state.pauses, node.takeover.state.now)
             )
-        if self._authorizer.disabled_at is not None:
+        if self._policy.disabled_at is not None:
             concerns.append(
-                f"SSO is disabled everywhere since {self._authorizer.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
+                f"SSO is disabled everywhere since {self._policy.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
             )
         return concerns
 

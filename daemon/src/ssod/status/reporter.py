@@ -172,7 +172,7 @@ class StatusReporter(ServiceBase):
             backup_verified_at=format_timestamp(backup.verified_at) if backup and not is_backup_file_lost(file) else None,
             backup_place=backup.place if backup else None,
             backup_file=file,
-            disabled_at=format_timestamp(self._authorizer.disabled_at),
+            disabled_at=format_timestamp(self._policy.disabled_at),
         )
 
     def _rollback_status(self) -> Rollback | None:

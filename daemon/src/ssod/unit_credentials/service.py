@@ -57,7 +57,7 @@ class UnitCredentialService(ServiceBase):
         )
 
     async def list_grants(self, call: Call, application_name: str, **only: str) -> list[UnitCredential]:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_grants, application.name, **only)
 
@@ -71,7 +71,7 @@ class UnitCredentialService(ServiceBase):
         """Create or change a grant. Returns whether this changes anything. The application must already have the field whose value
         the unit gets. The configuration that contains this value can be created later.
         """
-        application = await self._authorizer.load_application(grant.application)
+        application = await self._policy.load_application(grant.application)
         permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         check_unit_and_credential_names(grant.unit, grant.credential)
         require_valid_name("configuration", grant.config)
@@ -84,7 +84,7 @@ class UnitCredentialService(ServiceBase):
         return await self._executor(self._repository.put, grant, self._author(permit), dry_run=dry_run)
 
     async def delete_grant(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
-        application = await self._authorizer.load_application(application_name)
+        application = await self._policy.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         if not dry_run:
             permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")

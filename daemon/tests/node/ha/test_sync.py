@@ -273,7 +273,7 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
         for host in (restarted, plain):
             await host.ha.keyring_store.load()
             await host.ha.fetcher.refresh()
-            await host.authorizer.reload()
+            await host.policy.reload()
         assert restarted.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         assert restarted.node.state.epoch == 1
         assert not restarted.node.health.can_encrypt
@@ -475,7 +475,7 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         assert clone.node.mastership is Mastership.PASSIVE
         assert "another running ssod is the master as m1" in clone.node.health.summary()
         assert "another running ssod calls itself m1 too" in original.node.health.summary()
-        await clone.authorizer.reload()
+        await clone.policy.reload()
         assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
         with pytest.raises(ActivationRefused):
             await clone.mastership.activate(ADMIN, None, dry_run=False)

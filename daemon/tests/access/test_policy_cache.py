@@ -11,7 +11,9 @@ import pytest
 from simulation import ADMIN, World
 
 from ssod.access.authorizer import Authorizer
+from ssod.access.policy_cache import PolicyCache
 from ssod.access.repository import AccessRepository
+from ssod.access.revocation_list import RevocationList
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
@@ -42,10 +44,13 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         reads, executor = CountingRepository(m1.database), BlockingExecutor(1)
-        authorizer = Authorizer(reads, executor, RoleGrants(frozenset({"group:admins"})), m1.audit)
-        await authorizer.reload()
+        policy = PolicyCache(reads, executor, RoleGrants(frozenset({"group:admins"})), RevocationList())
+        await policy.reload()
         use, before = (
-            ApplicationService(replace(m1.context, authorizer=authorizer, executor=executor), m1.application_repository),
+            ApplicationService(
+                replace(m1.context, authorizer=Authorizer(policy, m1.audit), policy=policy, executor=executor),
+                m1.application_repository,
+            ),
             reads.read_ones,
         )
         for contact in ("x", "y"):
@@ -54,14 +59,14 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
                 await use.put(ADMIN, spec, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
         m1.application_repository.put(Application("theirs", "", "", True, (), (), (), 0), None)
-        assert (await authorizer.load_application("theirs")).enabled
-        await authorizer.reload([])
+        assert (await policy.load_application("theirs")).enabled
+        await policy.reload([])
         assert reads.read_ones - before == 41
         m1.application_repository.delete("theirs", with_data=False)
-        await authorizer.reload(["theirs", "a1"])
+        await policy.reload(["theirs", "a1"])
         with pytest.raises(ApplicationNotFound):
-            await authorizer.load_application("theirs")
-        assert (await authorizer.load_application("a1")).contact == "y"
+            await policy.load_application("theirs")
+        assert (await policy.load_application("a1")).contact == "y"
         executor.close()
 
     run(scenario)
@@ -88,22 +93,22 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         (m1,) = await world.servers("m1")
         m1.application_repository.put(Application("app", "", "", True, (), (), (), 0), None)
         executor = DelayedExecutor()
-        authorizer = Authorizer(m1.access_repository, executor, RoleGrants(), m1.audit)
+        policy = PolicyCache(m1.access_repository, executor, RoleGrants(), RevocationList())
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
-            return asyncio.create_task(authorizer.reload(names)), await executor.reads.get()
+            return asyncio.create_task(policy.reload(names)), await executor.reads.get()
 
         async def end(task: asyncio.Task[None], policies: asyncio.Event) -> None:
             policies.set()
             await task
 
         await end(*await begin(None))
-        assert authorizer.cached_application("app") is not None
+        assert policy.cached_application("app") is not None
         earlier = await begin(first)
         m1.application_repository.delete("app", with_data=False)
         await end(*await begin(second))
-        assert authorizer.cached_application("app") is None
+        assert policy.cached_application("app") is None
         await end(*earlier)
-        assert authorizer.cached_application("app") is None
+        assert policy.cached_application("app") is None
 
     run(scenario)
