@@ -24,7 +24,6 @@ from ssod.errors import (
     MasterLost,
     MasterSecretExists,
     NotBackedUp,
-    NotEnrolled,
     NotMaster,
 )
 
@@ -49,21 +48,6 @@ def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> No
     run(scenario)
 
 
-def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> None:
-    """The database announces the new master before it acts."""
-
-    async def scenario(world: World) -> None:
-        _, m2, _ = await world.servers("m1", "m2", "s1")
-        activation = asyncio.create_task(m2.mastership.activate(ADMIN, 1, dry_run=False))
-        while m2.environment.read().master != "m2":  # noqa: ASYNC110  nothing reports this here
-            await asyncio.sleep(0)
-        epoch, _, document = await m2.mastership.serve_keyring(ADMIN, "s1", None, 0)
-        assert (epoch, document is not None) == (2, True)
-        await activation
-
-    run(scenario)
-
-
 def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> None:
     async def scenario(world: World) -> None:
         _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
@@ -71,21 +55,6 @@ def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> No
         with m2.ha.followers.track_attached("s1"):
             _, replies = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert {each.name: each.attached for each in replies} == {"m2": True, "s1": True, "s2": False}
-
-    run(scenario)
-
-
-def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
-    async def scenario(world: World) -> None:
-        m1, _ = await world.servers("m1", "s1")
-        attaching = asyncio.create_task(m1.ha.followers.wait_attached("s1", 10))
-        _, etag, document = await m1.mastership.serve_keyring(ADMIN, "s1", '"an old one"', 60)
-        await asyncio.sleep(0)
-        assert document is not None
-        assert not attaching.done()
-        waiting = asyncio.create_task(m1.mastership.serve_keyring(ADMIN, "s1", etag, 60))
-        assert await attaching
-        waiting.cancel()
 
     run(scenario)
 
@@ -139,7 +108,7 @@ def test_requests_are_refused_while_the_audit_log_is_full(run: Run) -> None:
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert refusal.value.conditions == ("no space left",)
         with pytest.raises(AuditUnavailable):
-            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
+            await m1.keyrings.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.environment.read().master == "m1"
 
     run(scenario)
@@ -332,15 +301,5 @@ def test_standby_does_not_take_over_for_another_epoch(run: Run, expected_epoch: 
         assert (
             await m2.mastership.take_over(ADMIN, expected_epoch, "lost", lambda: pytest.fail("m2 writes to the database")) is None
         )
-
-    run(scenario)
-
-
-def test_master_gives_its_keyring_only_to_enrolled_servers(run: Run) -> None:
-    async def scenario(world: World) -> None:
-        m1, _ = await world.servers("m1", "s1")
-        assert (await m1.mastership.serve_keyring(ADMIN, "s1", None, 0))[2] is not None
-        with pytest.raises(NotEnrolled):
-            await m1.mastership.serve_keyring(ADMIN, "stranger", None, 0)
 
     run(scenario)

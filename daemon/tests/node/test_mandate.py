@@ -39,7 +39,7 @@ def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) ->
                 encrypt(m1)  # still allowed, because the master has only just stepped down
             case "an act as master":
                 with pytest.raises(NotMaster, match="does not act as one"):
-                    await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
+                    await m1.keyrings.serve_keyring(ADMIN, "m2", None, 0)
             case "a check of the mandate":
                 await m1.ha.node_sync.handle_mandate_change()
             case _:

@@ -195,7 +195,7 @@ class Network:
             return self.answer
         self._refuse_revoked(caller, master.name)
         try:
-            epoch, _, document = await self.hosts[master.name].mastership.serve_keyring(ADMIN, caller, etag, 0)
+            epoch, _, document = await self.hosts[master.name].keyrings.serve_keyring(ADMIN, caller, etag, 0)
         except SsodError as error:
             failed = PeerNotMaster if isinstance(error, NotMaster) else PeerFailed
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None

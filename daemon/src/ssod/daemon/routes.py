@@ -84,7 +84,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *RevocationRoutes(services.revocations).routes(),
         *MasterRoutes(context, services.mastership, services.repair).routes(),
         *ServerRoutes(context, ServerRepository(context.database)).routes(),
-        *PeerKeyringRoutes(context, services.mastership).routes(),
+        *PeerKeyringRoutes(context, services.keyrings).routes(),
         *RepairRoutes(context, services.repair).routes(),
         *LocalCopyRoutes(context, services.lender, services.copy_offers).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),

@@ -21,6 +21,7 @@ from ssod.export.import_repository import ImportRepository
 from ssod.export.importer import StoreImporter
 from ssod.failover.auto_takeover import AutoTakeover
 from ssod.failover.eligibility import MasterEligibilityChecker
+from ssod.failover.keyring_service import KeyringService
 from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
 from ssod.failover.pauses import TakeoverService
@@ -121,6 +122,7 @@ class Services:
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
+        self.keyrings = KeyringService(context, self.mastership)
         self.repair = RepairService(
             context, self.mastership, RepairRepository(database), rights, write_back, self.snapshots.accept_restore
         )

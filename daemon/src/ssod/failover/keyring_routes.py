@@ -13,7 +13,7 @@ from ssod.errors import (
     MastershipUnconfirmed,
     NotMaster,
 )
-from ssod.failover.mastership import MastershipService
+from ssod.failover.keyring_service import KeyringService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.schemas.peers import Keyring
@@ -21,9 +21,9 @@ from ssod.schemas.servers import NoticeTaken
 
 
 class PeerKeyringRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, mastership: MastershipService) -> None:
+    def __init__(self, context: ServiceContext, keyrings: KeyringService) -> None:
         super().__init__(context)
-        self._mastership = mastership
+        self._keyrings = keyrings
         self._peer_auth = PeerAuthenticator(context)
         self._fetcher = context.ha.fetcher
 
@@ -43,7 +43,7 @@ class PeerKeyringRoutes(ServiceBase, RouteGroup):
         wait = request.query_seconds("wait", MAX_LONG_POLL_SECONDS)
         keyring = self._node.keyring
         etag = keyring.etag if keyring is not None and keyring.etag in request.if_none_match_tags() else None
-        epoch, current, document = await self._mastership.serve_keyring(request.call, name, etag, wait)
+        epoch, current, document = await self._keyrings.serve_keyring(request.call, name, etag, wait)
         await request.reidentify_caller()  # the certificate may have been revoked during the wait
         headers = [(b"holdfast-epoch", str(epoch).encode()), (b"holdfast-ledger", self._node.ledger.digest.encode())]
         if current is not None:

@@ -18,8 +18,6 @@ from ssod.errors import (
     DatabaseUnavailable,
     InvalidValue,
     MastershipUnconfirmed,
-    NotEnrolled,
-    NotMaster,
     StaleEpoch,
 )
 from ssod.failover.eligibility import MasterEligibilityChecker
@@ -60,8 +58,7 @@ class MastershipService(ServiceBase):
         self._repository = repository
         self._eligibility = eligibility
         self._warn = context.warn
-        self._followers = context.ha.followers
-        self._is_activating = False
+        self.is_activating = False
         self._lock = asyncio.Lock()
 
     async def activate(
@@ -162,11 +159,11 @@ class MastershipService(ServiceBase):
         """Use this in a `with` statement while this server is becoming the master. Other servers that ask it for the keyring then
         wait until it acts as the master.
         """
-        self._is_activating = True
+        self.is_activating = True
         try:
             yield
         finally:
-            self._is_activating = False
+            self.is_activating = False
 
     async def _start_epoch(self, environment: Environment, epoch: int) -> None:
         """Begin to act as the master of `epoch`. `environment` was read before the change, and names the earlier master."""
@@ -288,47 +285,3 @@ class MastershipService(ServiceBase):
         task = spawn_background_task(self._node_sync.sync())
         await asyncio.wait([task], timeout=DEACTIVATE_READ_TIMEOUT)
         return task.result() if task.done() else None
-
-    async def serve_keyring(self, call: Call, peer: str, etag: str | None, wait: float) -> tuple[int, str | None, bytes | None]:
-        """Return the keyring for an enrolled server that asks this master: (epoch, etag, document).
-
-        If the server already has it (its `etag` is current), wait up to `wait` seconds for a new keyring or ledger. If there is
-        no new keyring, the document is None. Raises NotMaster, MastershipUnconfirmed.
-        """
-        with self._followers.track_request(peer):
-            await self._wait_if_activating()
-            return await self._long_poll_keyring(call, peer, etag, wait)
-
-    async def _wait_if_activating(self) -> None:
-        """If this server is becoming the master, wait until it acts as the master. The other servers already know from the database
-        that it is the master, and ask it now. If it refused them, they would ask again only after a second.
-        """
-        node = self._node
-        deadline = node.clock.monotonic() + NOTICE_REPLY_WAIT_SECONDS
-        while self._is_activating and node.mastership is not Mastership.ACTIVE and (left := deadline - node.clock.monotonic()) > 0:
-            await node.wait_for_change(left)
-
-    async def _long_poll_keyring(
-        self, call: Call, peer: str, etag: str | None, wait: float
-    ) -> tuple[int, str | None, bytes | None]:
-        node = self._node
-        deadline, ledger = node.clock.monotonic() + wait, node.ledger
-        while True:
-            node.require_master()
-            if peer not in node.view.enrolled or (node.keyring is not None and not node.view.may_get_keyring(peer)):
-                raise NotEnrolled(f"{peer} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
-            keyring = node.keyring
-            current = keyring.etag if keyring is not None else None
-            left = deadline - node.clock.monotonic()
-            if current != etag and keyring is not None:
-                self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("disclose keyring", peer, keyring.current.id.hex()))
-                return node.state.epoch, current, keyring.to_document()
-            if node.is_stopping:
-                raise NotMaster(
-                    f"{node.state.server} is being stopped",
-                    next_step="try again after it has restarted, or another server is promoted",
-                )
-            if left <= 0 or (node.ledger is not ledger and node.ledger.digest != ledger.digest):
-                return node.state.epoch, current, None
-            with self._followers.track_attached(peer):
-                await node.wait_for_change(left)

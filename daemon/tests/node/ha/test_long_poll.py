@@ -21,7 +21,7 @@ TIMEOUT = 10
 async def open_poll(master: Host) -> asyncio.Task[tuple[int, str | None, bytes | None]]:
     """Let s1 ask for a newer keyring with a wait of 60 s. Returns as soon as the master holds the request open."""
     assert master.node.keyring is not None
-    poll = asyncio.create_task(master.mastership.serve_keyring(ADMIN, "s1", master.node.keyring.etag, 60))
+    poll = asyncio.create_task(master.keyrings.serve_keyring(ADMIN, "s1", master.node.keyring.etag, 60))
     assert await master.ha.followers.wait_attached("s1", TIMEOUT)
     return poll
 

@@ -113,14 +113,14 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
             with pytest.raises(MastershipUnconfirmed):
                 use()
         with pytest.raises(MastershipUnconfirmed):
-            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
+            await m1.keyrings.serve_keyring(ADMIN, "m2", None, 0)
         await m1.ha.node_sync.sync()
         assert m1.node.mastership is Mastership.ACTIVE
 
         world.clock.seconds += MASTER_LEASE_SECONDS + 0.1
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         with pytest.raises(NotMaster):
-            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
+            await m1.keyrings.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.node.mastership is Mastership.PASSIVE
         assert any("It has stepped down" in each.text for each in m1.log_messages)
 
