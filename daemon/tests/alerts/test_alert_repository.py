@@ -16,9 +16,10 @@ from ssod.core.alerts.conditions import LastServerReport
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, ALERT_KINDS, SentAlert
 from ssod.db import schema as t
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import BackupRecord, MasterKeyRecord, ServerReport
 from ssod.db.servers import ServerRepository
+from ssod.secret.repository import SecretRepository
 
 LOST_ALERT = ("SsoMasterLost", "", "")
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -115,17 +116,17 @@ def test_one_read_returns_the_state_that_events_depend_on(events: AlertRepositor
     empty = events.read_environment_view(True)
     assert (empty.master, empty.epoch, empty.confirmed_at, empty.key_id, empty.created_at) == (None, 0, None, None, None)
     assert (empty.backed_up, empty.servers, empty.sent) == (False, (), ())
-    environment, servers = EnvironmentRepository(database), ServerRepository(database)
+    servers = ServerRepository(database)
     servers.enrol("m1", "m1:7443", True, NOW)
     servers.store_report("m1", ServerReport(True, "1" * 32, None, 1, "1"), NOW)
-    environment.activate_master("m1", 0, None)
+    MastershipRepository(database).activate_master("m1", 0, None)
     key = secret(1).id
-    environment.add_first_secret("m1", 1, MasterKeyRecord(key, b"canary", NOW))
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(key, b"canary", NOW))
     unconfirmed = events.read_environment_view(False)
     assert (unconfirmed.master, unconfirmed.epoch, unconfirmed.confirmed_at) == ("m1", 1, None)
     assert (unconfirmed.backed_up, unconfirmed.servers) == (False, None)
-    environment.confirm_mastership("m1", 1)
-    environment.record_backup("m1", 1, BackupRecord("a" * 64, key, NOW, "m1:/backup", "passphrase"))
+    MastershipRepository(database).confirm_mastership("m1", 1)
+    SecretRepository(database).record_backup("m1", 1, BackupRecord("a" * 64, key, NOW, "m1:/backup", "passphrase"))
     seen = events.read_environment_view(True)
     assert seen.confirmed_at is not None
     assert 0 <= seen.now - seen.confirmed_at < 30

@@ -21,10 +21,11 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id
@@ -38,9 +39,8 @@ def config(name: str = "in", version: int = 0, **envelopes: bytes) -> ConfigReco
 
 @pytest.fixture
 def with_secret(database: Database) -> Database:
-    environment = EnvironmentRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}

@@ -19,7 +19,8 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.environment import EnvironmentRepository, lock_and_read_environment
+from ssod.db.environment import lock_and_read_environment
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import (
     ALL_DATA_MARKER,
     Application,
@@ -35,6 +36,7 @@ from ssod.export.export_repository import ExportRepository
 from ssod.export.import_repository import ImportRepository, MappingWithApplication, StoreRows
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id
@@ -46,9 +48,8 @@ COUNT, BATCH_SIZE = 5, 2
 @pytest.fixture
 def repository(database: Database) -> ApplicationRepository:
     """Two applications with mappings, and two with configurations and unit credentials."""
-    environment = EnvironmentRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     rows, values = StoreRows.empty(), {"host": b"h", "password": b"p"}
     for name in ("store", "other store"):
         rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1))

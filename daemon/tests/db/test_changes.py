@@ -18,11 +18,12 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, MAX_ANNOUNCED_CHANGES, Change, announce_changes, decode_changes
 from ssod.db.database import Database
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, Certificate, ConfigRecord, Mapping, MappingChange, MasterKeyRecord, UnitCredential
 from ssod.db.servers import ServerRepository
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -67,10 +68,10 @@ def test_many_changes_are_reported_as_one_for_each_application(database: Databas
 
 def test_every_write_reports_what_it_changed(database: Database, announced_changes: list[Change]) -> None:
     """Every cached copy needs these notifications. A write without a change reports nothing."""
-    environment, standing = EnvironmentRepository(database), AccessRepository(database)
+    standing = AccessRepository(database)
     applications, mappings, units = ApplicationRepository(database), MappingRepository(database), UnitCredentialRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     servers, certificates = ServerRepository(database), CertificateRepository(database)
     shown = Certificate("s1", "ab" * 32, "1f", NOW + timedelta(days=1))
     store = Application("store", "", "", False, (), (), (Field("a"), Field("b")), 0)

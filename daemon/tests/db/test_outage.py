@@ -16,6 +16,7 @@ from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
 from ssod.db.database import ConnectionLost, Database
 from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
 from ssod.errors import DatabaseUnavailable
 
@@ -38,7 +39,7 @@ def test_stopped_database_causes_an_error_until_it_is_back(postgres: Postgres, d
     postgres.stop()
     try:
         began = time.monotonic()
-        for use in (environment.read, servers.all, environment.is_writable, database.read_schema_version):
+        for use in (environment.read, servers.all, MastershipRepository(database).is_writable, database.read_schema_version):
             with pytest.raises(DatabaseUnavailable) as refusal:
                 use()
             assert "SELECT" not in refusal.value.detail
@@ -81,10 +82,9 @@ def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) ->
     standby = Database(create_database_engine(url))
     try:
         postgres.execute(f"ALTER DATABASE {standby.engine.url.database} SET default_transaction_read_only = on")
-        environment = EnvironmentRepository(standby)
-        assert not environment.is_writable()
+        assert not MastershipRepository(standby).is_writable()
         with pytest.raises(DatabaseUnavailable, match="read-only"):
-            environment.activate_master("m1", 0, None)
+            MastershipRepository(standby).activate_master("m1", 0, None)
     finally:
         standby.dispose()
 
@@ -99,7 +99,7 @@ def test_waiting_for_a_locked_row_times_out(postgres: Postgres, database: Databa
             connection.execute(text("UPDATE environment SET epoch = 9"))
             began = time.monotonic()
             with pytest.raises(DatabaseUnavailable, match="lock timeout"):
-                EnvironmentRepository(database).activate_master("m1", 0, None)
+                MastershipRepository(database).activate_master("m1", 0, None)
             report_seconds("the wait for the lock ends", time.monotonic() - began, target=7)
     finally:
         other.dispose()
@@ -124,7 +124,7 @@ def test_write_succeeds_while_a_frozen_server_holds_the_lock(database: Database)
     try:
         with pytest.raises(ConnectionLost), frozen.transaction() as connection:
             connection.execute(text("UPDATE environment SET epoch = 9"))
-            assert EnvironmentRepository(database).activate_master("m1", 0, None) == 1
+            assert MastershipRepository(database).activate_master("m1", 0, None) == 1
     finally:
         frozen.dispose()
     assert EnvironmentRepository(database).read().epoch == 1

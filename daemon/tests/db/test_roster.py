@@ -12,8 +12,10 @@ from sqlalchemy import text
 
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import ServerReport
 from ssod.db.servers import ServerRepository
+from ssod.node.ha.repository import SyncRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 REPORT = ServerReport(True, "ab" * 16, None, 3, "0.1.0")
@@ -46,24 +48,26 @@ def servers(database: Database) -> ServerRepository:
     return servers
 
 
-def test_unchanged_list_of_servers_is_not_read_again(environment: EnvironmentRepository, servers: ServerRepository) -> None:
+def test_unchanged_list_of_servers_is_not_read_again(database: Database, servers: ServerRepository) -> None:
     """This also holds after the regular reports of servers, and after confirmations of the master."""
-    environment.activate_master("m1", 0, None)
-    known = environment.read_with_servers()
+    MastershipRepository(database).activate_master("m1", 0, None)
+    known = SyncRepository(database).read_with_servers()
     assert [each.name for each in known.servers or ()] == ["s1"]
     for _ in range(3):
         servers.store_report("s1", REPORT, NOW)
-        assert environment.read_with_servers(known.environment.roster).servers is None
-        environment.confirm_mastership("m1", 1)
-        assert environment.read_with_servers(known.environment.roster).servers is None
+        assert SyncRepository(database).read_with_servers(known.environment.roster).servers is None
+        MastershipRepository(database).confirm_mastership("m1", 1)
+        assert SyncRepository(database).read_with_servers(known.environment.roster).servers is None
 
 
 @pytest.mark.parametrize("change", CHANGES)
-def test_changed_list_of_servers_is_read_again(environment: EnvironmentRepository, servers: ServerRepository, change: str) -> None:
+def test_changed_list_of_servers_is_read_again(
+    database: Database, environment: EnvironmentRepository, servers: ServerRepository, change: str
+) -> None:
     """The roster changes in the same transaction as the list, so the next check finds the change."""
     rosters = [environment.read().roster]
     CHANGES[change](servers)
-    found = environment.read_with_servers(rosters[0])
+    found = SyncRepository(database).read_with_servers(rosters[0])
     assert found.servers == servers.all()
     assert found.environment.roster not in rosters
 
@@ -75,7 +79,7 @@ def test_changes_to_servers_by_an_older_version_are_noticed(
     before = environment.read().roster
     with database.transaction() as connection:
         connection.execute(text(OLDER[change]))
-    assert environment.read_with_servers(before).servers == servers.all()
+    assert SyncRepository(database).read_with_servers(before).servers == servers.all()
 
 
 def test_roster_never_repeats(environment: EnvironmentRepository, servers: ServerRepository) -> None:

@@ -18,10 +18,13 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.db.servers import ServerRepository
 from ssod.mappings.repository import MappingRepository
+from ssod.node.ha.repository import SyncRepository
 from ssod.schemas.applications import Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id
@@ -36,9 +39,9 @@ def database(postgres: Postgres) -> Iterator[Database]:
     name = url.partition("@/")[2].partition("?")[0]
     postgres.execute(f"ALTER DATABASE {name} SET log_statement = 'all'")
     made = Database(create_database_engine(url))
-    environment, applications = EnvironmentRepository(made), ApplicationRepository(made)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    applications = ApplicationRepository(made)
+    MastershipRepository(made).activate_master("m1", 0, None)
+    SecretRepository(made).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), FIELDS, 0), None)
     put_config(
         ConfigRepository(made), ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, WriteOptions(0)
@@ -78,7 +81,7 @@ def test_regular_check_of_the_environment_takes_four_queries(database: Database,
 
     def selects(roster: str | None) -> list[str]:
         # without the check whether the connection still works
-        return [each for each in statements(log, lambda: environment.read_with_servers(roster)) if "SELECT" in each]
+        return [each for each in statements(log, lambda: SyncRepository(database).read_with_servers(roster)) if "SELECT" in each]
 
     assert len(selects(None)) == 5
     known = selects(environment.read().roster)

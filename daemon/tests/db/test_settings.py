@@ -21,11 +21,12 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.migrations import is_pending, migrate
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.errors import DatabaseSchemaRefused, DatabaseUnavailable
 from ssod.schemas.applications import Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id
@@ -48,9 +49,9 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
     migrate(url)
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
     database = Database(create_database_engine(url))
-    environment, applications = EnvironmentRepository(database), ApplicationRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    applications = ApplicationRepository(database)
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), (Field("host"),), 0), None)
 
     def write(name: str) -> None:
@@ -59,7 +60,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
 
     def confirm() -> None:
         for _ in range(5):
-            assert environment.confirm_mastership("m1", 1) is not None
+            assert MastershipRepository(database).confirm_mastership("m1", 1) is not None
 
     calls: list[Callable[[], None]] = [confirm, partial(write, "a"), partial(write, "b")]
     assert run_concurrently(calls) == [None, None, None]
@@ -138,7 +139,7 @@ def test_error_says_what_an_administrator_of_the_database_must_do(postgres: Post
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
     database = Database(create_database_engine(url))
     with pytest.raises(DatabaseUnavailable) as refused:
-        EnvironmentRepository(database).activate_master("m1", 0, None)
+        MastershipRepository(database).activate_master("m1", 0, None)
     assert step in str(refused.value.next_step)
     database.dispose()
 

@@ -16,7 +16,7 @@ from ssod.applications.config_repository import ConfigRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.entry_writer import WriteOptions
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, Mapping, MasterKeyRecord, UnitCredential
 from ssod.db.schema import master_key
 from ssod.errors import StaleMasterSecret, VersionConflict
@@ -24,6 +24,7 @@ from ssod.export.export_repository import MAX_EXPORT_PAGE_BYTES, ExportCursor, E
 from ssod.export.import_repository import ImportRepository, MappingWithApplication, ReplacedRows, StoreRows
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 
 
 def test_no_application_is_left_out_between_two_pages(database: Database) -> None:
@@ -67,9 +68,9 @@ KEY = secret(1).id
 
 def fill_store(database: Database, ciphertext: bytes = b"e") -> StoreRows:
     """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
-    environment, store = EnvironmentRepository(database), ImportRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    store = ImportRepository(database)
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     fields = (Field("a"), Field("b"))
     envelope = b"\x01" + KEY + ciphertext
     envelopes = [{"a": envelope, "b": envelope}, {}, {"b": envelope}]

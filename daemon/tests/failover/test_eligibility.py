@@ -200,13 +200,13 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
     async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         release = Event()
-        read_with_servers = m2.environment.read_with_servers
+        read_with_servers = m2.ha.sync_repository.read_with_servers
 
         def hanging(roster: str | None = None) -> EnvironmentRead:
             release.wait(LIMIT)
             return read_with_servers(roster)
 
-        m2.environment.read_with_servers = hanging  # type: ignore[method-assign]
+        m2.ha.sync_repository.read_with_servers = hanging  # type: ignore[method-assign]
         try:
             world.clock.seconds += 1
             started = time.monotonic()

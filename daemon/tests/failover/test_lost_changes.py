@@ -430,7 +430,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
             LedgerRecord(LEDGER_KIND_PRUNE, old.current.id.hex(), "now"),
             cancel_revocation_record(m1.node.ledger.revocations[0]),
         ]
-        m1.environment.add_ledger_records(
+        m1.secret_repository.add_ledger_records(
             sign_ledger_records(records, make_keyring(9) if forger == "a stranger" else old, counting_random())
         )
         timeline.sql("DELETE FROM master_key WHERE retired_at IS NOT NULL")

@@ -9,13 +9,12 @@ import threading
 from collections.abc import Awaitable, Callable
 
 import pytest
-from simulation import ADMIN, APP, NOBODY, BlockedCall, World
+from simulation import ADMIN, APP, NOBODY, BlockedCall, Host, World
 from waiting import timed
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.state import MAX_HANDOVER_SECONDS, Mastership
 from ssod.db.database import TableLocked
-from ssod.db.environment import EnvironmentRepository
 from ssod.errors import (
     ActivationRefused,
     AuditUnavailable,
@@ -129,18 +128,20 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
     run(scenario)
 
 
-def hold_third_read(repository: EnvironmentRepository) -> BlockedCall:
+def hold_third_read(host: Host) -> BlockedCall:
+    repository = host.ha.sync_repository
     repository.read_with_servers = held = BlockedCall(repository.read_with_servers, 3)  # type: ignore[method-assign]
     return held
 
 
-def hold_first_confirmation(repository: EnvironmentRepository) -> BlockedCall:
+def hold_first_confirmation(host: Host) -> BlockedCall:
+    repository = host.ha.mastership_repository
     repository.confirm_mastership = held = BlockedCall(repository.confirm_mastership)  # type: ignore[method-assign]
     return held
 
 
 @pytest.mark.parametrize("hold", [hold_third_read, hold_first_confirmation])
-def test_activation_waits_while_a_restarted_master_resumes(run: Run, hold: Callable[[EnvironmentRepository], BlockedCall]) -> None:
+def test_activation_waits_while_a_restarted_master_resumes(run: Run, hold: Callable[[Host], BlockedCall]) -> None:
     """The restarted master stays the master, and the epoch does not increase. This also holds if another regular check has
     overtaken the check that the activation started.
     """
@@ -151,7 +152,7 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, hold: Calla
         restarted = world.host("m1")
         await restarted.ha.keyring_store.load()
         restarted.database.hold = first_read = BlockedCall()
-        resuming = hold(restarted.environment)
+        resuming = hold(restarted)
         activating = asyncio.create_task(restarted.mastership.activate(ADMIN, None, dry_run=False))
         await first_read.wait_until_blocked()
         regular = asyncio.create_task(restarted.ha.node_sync.sync())

@@ -17,6 +17,7 @@ from ssod.core.ha.takeover import MAX_TAKEOVERS_PER_WINDOW, REASON_TOO_MANY_TAKE
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
 from ssod.failover.repository import TakeoverRepository
 
@@ -30,6 +31,7 @@ class Server:
         self.database = database
         self.name = name
         self.environment = EnvironmentRepository(database)
+        self.mastership = MastershipRepository(database)
         self.takeovers = TakeoverRepository(database)
 
     def take_over(self, state: TakeoverState) -> int | None:
@@ -55,8 +57,8 @@ def start(url: str) -> Iterator[Start]:
 def m1(start: Start) -> Server:
     """The master, after its first confirmation."""
     server = start("m1")
-    server.environment.activate_master("m1", 0, None)
-    server.environment.confirm_mastership("m1", 1)
+    server.mastership.activate_master("m1", 0, None)
+    server.mastership.confirm_mastership("m1", 1)
     return server
 
 
@@ -64,8 +66,8 @@ def test_a_standby_takes_over(m1: Server, start: Start) -> None:
     """The standby gets the next epoch, the old master's confirmations are refused, and the database stores the details."""
     m2 = start("m2")
     assert m2.take_over(m2.takeovers.read_state()) == 2
-    assert m1.environment.confirm_mastership("m1", 1) is None
-    assert m2.environment.confirm_mastership("m2", 2) is not None
+    assert m1.mastership.confirm_mastership("m1", 1) is None
+    assert m2.mastership.confirm_mastership("m2", 2) is not None
     (taken,) = m1.takeovers.read_state().takeovers
     assert (taken.epoch, taken.server, taken.earlier, taken.reason, taken.acted_at) == (2, "m2", "m1", "m1 was silent", None)
     acted = m2.takeovers.mark_completed(2)
@@ -88,12 +90,12 @@ def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, star
     """This includes a master that had stopped normally and is back."""
     m2 = start("m2")
     state = m2.takeovers.read_state()
-    confirmation = m1.environment.confirm_mastership("m1", 1)
+    confirmation = m1.mastership.confirm_mastership("m1", 1)
     assert m2.take_over(state) is None
-    m1.environment.record_step_down(1, confirmation)
+    m1.mastership.record_step_down(1, confirmation)
     left = m2.takeovers.read_state()
     assert left.holder.confirmed_at is None
-    m1.environment.confirm_mastership("m1", 1)
+    m1.mastership.confirm_mastership("m1", 1)
     assert m2.take_over(left) is None
     assert m1.environment.read().master == "m1"
 
@@ -102,7 +104,7 @@ def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start:
     """A standby that read the state before the deactivation comes too late."""
     m2 = start("m2")
     state = m2.takeovers.read_state()
-    m1.environment.deactivate_master("m1", 1, acts=False)
+    m1.mastership.deactivate_master("m1", 1, acts=False)
     assert m2.take_over(state) is None
 
 

@@ -117,7 +117,7 @@ class Model:
         await master.rotation.prepare_next_secret(ADMIN)
         assert current is not None and master.node.keyring is not None
         backup = BackupRecord(f"{self.done['rotate']:064}", current, START_TIME, "m1:/backup", "passphrase")
-        master.environment.record_backup("m1", master.node.state.epoch, backup, frozenset(master.node.keyring.keys))
+        master.secret_repository.record_backup("m1", master.node.state.epoch, backup, frozenset(master.node.keyring.keys))
         await master.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
         await self.hosts[1].ha.fetcher.refresh_now()
 

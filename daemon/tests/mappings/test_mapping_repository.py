@@ -13,12 +13,13 @@ from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, Mapping, MappingChange, MasterKeyRecord
 from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleMasterSecret, VersionConflict
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.ticket_repository import REDEEMED_TICKET_RETENTION, TicketRepository
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id
@@ -36,9 +37,8 @@ def change(principal: str, account: str, version: int = 0, position: int = 0, **
 
 @pytest.fixture
 def repository(database: Database) -> MappingRepository:
-    environment = EnvironmentRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}

@@ -22,7 +22,7 @@ def encrypt(host: Host) -> object:
 async def must_wait_for_old_master(world: World, host: Host) -> bool:
     """Whether a server that is activated now must wait for the earlier master."""
     environment = host.environment.read()
-    host.environment.activate_master(host.node.state.server, environment.epoch, environment.current_key_id)
+    host.ha.mastership_repository.activate_master(host.node.state.server, environment.epoch, environment.current_key_id)
     return host.environment.read().earlier_master_confirmed is not None
 
 

@@ -44,7 +44,7 @@ async def fill_and_rotate(master: Host, other: Host) -> bytes:
     assert retired is not None
     assert master.node.keyring is not None
     backup = BackupRecord("b" * 64, retired, START_TIME, "m1:/backup", "passphrase")
-    master.environment.record_backup("m1", master.node.state.epoch, backup, frozenset(master.node.keyring.keys))
+    master.secret_repository.record_backup("m1", master.node.state.epoch, backup, frozenset(master.node.keyring.keys))
     await master.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
     await other.ha.fetcher.refresh_now()
     return retired

@@ -19,11 +19,14 @@ from ssod.db.database import Database
 from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, Mapping, MappingChange, MasterKeyRecord
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.mappings.repository import MappingRepository
+from ssod.node.ha.repository import SyncRepository
 from ssod.rotation.repository import RotationRepository, StoredCiphertext, ValuePlace, is_full_batch
 from ssod.schemas.applications import ApplicationType, Field
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 OLD, NEW = secret(1).id, secret(2).id
@@ -47,8 +50,8 @@ def read_environment(environment: EnvironmentRepository) -> Environment:
 def environment(database: Database) -> EnvironmentRepository:
     """An environment with the master m1 in epoch 1 and the secret OLD."""
     environment = EnvironmentRepository(database)
-    environment.activate_master("m1", 0, None)
-    environment.add_first_secret("m1", 1, key(1))
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, key(1))
     return environment
 
 
@@ -57,9 +60,9 @@ def rotation(database: Database, environment: EnvironmentRepository) -> Rotation
     return RotationRepository(database)
 
 
-def rotate(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+def rotate(database: Database, rotation: RotationRepository) -> None:
     rotation.set_next_secret("m1", 1, key(2))
-    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
     rotation.switch_to_next_secret("m1", 1, OLD, NEW, NOW)
 
 
@@ -75,19 +78,21 @@ def test_next_key_is_not_required_before_the_switch(environment: EnvironmentRepo
 
 
 def test_backup_counts_for_the_next_key_only_if_it_contains_it(
-    environment: EnvironmentRepository, rotation: RotationRepository
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository
 ) -> None:
     """A backup from before the next key does not count."""
     rotation.set_next_secret("m1", 1, key(2))
-    environment.record_backup("m1", 1, backup(OLD), {OLD})
+    SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD})
     assert environment.read().next_key.backup is None  # type: ignore[union-attr]
-    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
     assert environment.read().next_key.backup == backup(NEW)  # type: ignore[union-attr]
 
 
-def test_switch_makes_the_next_key_current(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+def test_switch_makes_the_next_key_current(
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository
+) -> None:
     """Its backup now counts as that of the current key. The old key is retired, and there is no next key."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     found = environment.read()
     assert (found.current_key_id, found.next_key, found.backup) == (NEW, None, backup(NEW))
     assert {each.key_id: each.retired_at for each in found.keys} == {OLD: NOW, NEW: None}
@@ -95,13 +100,13 @@ def test_switch_makes_the_next_key_current(environment: EnvironmentRepository, r
 
 @pytest.mark.parametrize("how", ["no backup", "another current key", "another next key", "nothing next"])
 def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
-    environment: EnvironmentRepository, rotation: RotationRepository, how: str
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, how: str
 ) -> None:
     """Nothing may have changed since the decision, and the new key needs a verified backup."""
     if how != "nothing next":
         rotation.set_next_secret("m1", 1, key(2))
     if how not in {"no backup", "nothing next"}:
-        environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+        SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
     before = read_environment(environment)
     current = secret(9).id if how == "another current key" else OLD
     next_key = secret(9).id if how == "another next key" else NEW
@@ -112,11 +117,11 @@ def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
 
 @pytest.mark.parametrize(("server", "epoch"), [("m2", 1), ("m1", 0), ("m1", 2)])
 def test_only_the_current_master_can_rotate_the_key(
-    environment: EnvironmentRepository, rotation: RotationRepository, server: str, epoch: int
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, server: str, epoch: int
 ) -> None:
     """Each step checks this in its own transaction."""
     rotation.set_next_secret("m1", 1, key(2))
-    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
     before = read_environment(environment)
     for step in (
         partial(rotation.set_next_secret, server, epoch, key(3)),
@@ -130,11 +135,11 @@ def test_only_the_current_master_can_rotate_the_key(
 
 
 def test_only_one_of_two_simultaneous_switches_succeeds(
-    environment: EnvironmentRepository, rotation: RotationRepository, open_database: Callable[[], Database]
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, open_database: Callable[[], Database]
 ) -> None:
     """The slower one finds no next key."""
     rotation.set_next_secret("m1", 1, key(2))
-    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
     both = [RotationRepository(open_database()) for _ in range(2)]
     outcomes = run_concurrently([partial(each.switch_to_next_secret, "m1", 1, OLD, NEW, NOW) for each in both])
     assert sorted(type(each).__name__ for each in outcomes) == ["NoneType", "VersionConflict"]
@@ -178,10 +183,10 @@ def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationReposito
 
 @pytest.mark.parametrize("limit", [1, 3, 6, 7, 8, 100])
 def test_all_values_are_re_encrypted_with_any_batch_size(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, limit: int
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, limit: int
 ) -> None:
     """Each value comes once and in order, and is not returned again afterwards."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     assert rotation.count_values_by_key_id() == {OLD: 8}
     seen: list[ValuePlace] = []
     while batch := renew(rotation, seen[-1] if seen else None, limit):
@@ -202,10 +207,10 @@ def test_batch_of_large_values_ends_early(rotation: RotationRepository, filled: 
 
 
 def test_re_encryption_keeps_values_that_were_changed_meanwhile(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """All other values are replaced."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     values = rotation.read_values_to_re_encrypt(NEW, None, 100)
     put_config(filled, ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, WriteOptions(1))
     assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == 6
@@ -214,10 +219,10 @@ def test_re_encryption_keeps_values_that_were_changed_meanwhile(
 
 
 def test_values_are_re_encrypted_only_with_the_current_key(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """A caller that works for an earlier rotation gets an error."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     with pytest.raises(VersionConflict):
         rotation.store_re_encrypted("m1", 1, OLD, [(value, b"new") for value in rotation.read_values_to_re_encrypt(NEW, None, 100)])
     assert rotation.count_values_by_key_id() == {OLD: 8}
@@ -228,10 +233,10 @@ def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
 
 
 def test_key_is_not_deleted_while_a_value_uses_it(
-    environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
+    database: Database, environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository
 ) -> None:
     """An unused secret is deleted with its backups. The current one stays, even if it is named."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     renew(rotation, None, 7)
     with pytest.raises(VersionConflict):
         rotation.prune_retired_secrets("m1", 1, prunes(OLD), [OLD])
@@ -240,7 +245,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     rotation.prune_retired_secrets("m1", 1, prunes(OLD, NEW), [OLD, NEW])
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
-    assert environment.read_with_servers().stored.tags == prunes(OLD)
+    assert SyncRepository(database).read_with_servers().stored.tags == prunes(OLD)
 
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
@@ -248,7 +253,7 @@ def test_re_encryption_skips_locked_values(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, database: Database
 ) -> None:
     """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
-    rotate(environment, rotation)
+    rotate(database, rotation)
     values = rotation.read_values_to_re_encrypt(NEW, None, 100)
     with database.transaction() as connection:
         connection.execute(text("SELECT * FROM config_value WHERE name = 'b' FOR UPDATE"))

@@ -30,7 +30,7 @@ def record_backup(master: Host) -> None:
     assert keyring is not None
     assert environment.current_key_id is not None
     record = BackupRecord("b" * 64, environment.current_key_id, START_TIME, "m1:/backup", "passphrase")
-    master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, frozenset(keyring.keys))
+    master.secret_repository.record_backup(master.node.state.server, master.node.state.epoch, record, frozenset(keyring.keys))
 
 
 async def rotate(master: Host, *others: Host) -> bytes:

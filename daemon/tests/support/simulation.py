@@ -47,6 +47,7 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, ServerHaState
 from ssod.daemon.wiring import Services
 from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
@@ -63,6 +64,7 @@ from ssod.schemas.local_copy import CopiedKeys, CopiedRows
 from ssod.schemas.peers import PeerLook
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SealedCopy
+from ssod.secret.repository import SecretRepository
 
 ADMIN = Call(Caller("user:admin", frozenset({"group:admins"})), "t-1")
 NOBODY = Call(Caller("user:nobody", frozenset()), "t-2")
@@ -337,7 +339,8 @@ class Host(Services):
                 self.revocation_list.set_ledger_revocations,
             ),
         )
-        self.environment, self.servers = self.ha.environment, self.ha.servers
+        self.environment, self.servers = EnvironmentRepository(self.database), self.ha.servers
+        self.secret_repository = SecretRepository(self.database)
         self.ha.ledger_store.load()
         random = counting_random(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)
@@ -416,7 +419,7 @@ class World:
         master.application_repository.put(APP, None)
         assert master.node.keyring is not None
         record = BackupRecord("a" * 64, master.node.keyring.current.id, START_TIME, "m1:/backup", "passphrase")
-        master.environment.record_backup(master.node.state.server, master.node.state.epoch, record)
+        master.secret_repository.record_backup(master.node.state.server, master.node.state.epoch, record)
         for host in hosts:
             await host.ha.fetcher.refresh_now()
             await host.rights_monitor.apply_news()

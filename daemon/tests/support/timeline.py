@@ -120,7 +120,7 @@ class Timeline:
         prepared = await master.rotation.prepare_next_secret(ADMIN)
         held = master.node.keyring_for_decryption().keys.keys()
         record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, START_TIME, "m1:/backup", "passphrase")
-        master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
+        master.secret_repository.record_backup(master.node.state.server, master.node.state.epoch, record, held)
         answers = await master.ha.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
         without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
         await master.rotation.switch_to_next_secret(ADMIN, without, 30, dry_run=False)

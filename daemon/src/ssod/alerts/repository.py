@@ -11,8 +11,9 @@ from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, SentAlert
 from ssod.db import schema as t
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
-from ssod.db.environment import read_environment, read_servers
+from ssod.db.environment import read_environment
 from ssod.db.expiry import read_expiry_time
+from ssod.db.servers import read_servers
 from ssod.errors import VersionConflict
 from ssod.failover.repository import read_standby_reports
 

@@ -15,6 +15,7 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
 from ssod.config import Config
 from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.export.export_repository import ExportRepository
 from ssod.export.exporter import StoreExporter
 from ssod.export.import_repository import ImportRepository
@@ -56,6 +57,7 @@ from ssod.rights.repository import RightsRepository
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
 from ssod.rotation.service import ReEncryptor, RotationService
+from ssod.secret.repository import SecretRepository
 from ssod.secret.service import SecretService
 from ssod.servers.revocations import RevocationService
 from ssod.snapshots.receiver import create_receiver
@@ -117,11 +119,11 @@ class Services:
         self.lender, self.copy_offers = KeyringLender(context, copy), CopyOffers(copy)
         write_back = WriteBackService(context, self.copy_offers, WriteBackRepository(database))
 
-        self.secret = SecretService(context, environment)
+        self.secret = SecretService(context, environment, SecretRepository(database))
         self.rotation = RotationService(context, environment, rotation, self.re_encryption_counter, re_encryptor)
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
-        self.mastership = MastershipService(context, environment, self.eligibility)
+        self.mastership = MastershipService(context, MastershipRepository(database), self.eligibility)
         self.keyrings = KeyringService(context, self.mastership)
         self.repair = RepairService(
             context, self.mastership, RepairRepository(database), rights, write_back, self.snapshots.accept_restore

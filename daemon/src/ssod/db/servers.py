@@ -1,22 +1,48 @@
-"""Enrols and removes servers in the SSO database, and stores their reports."""
+"""Reads and writes the enrolled servers in the SSO database."""
 
 from collections.abc import Mapping
 from datetime import datetime
+from typing import Any
 
 from sqlalchemy import insert, select, update
 
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import announce_changes
-from ssod.db.clock import SQL_NOW_TIMESTAMP
+from ssod.db.clock import SQL_NOW_TIMESTAMP, as_utc
 from ssod.db.database import Repository
-from ssod.db.environment import ENVIRONMENT_CHANGE, lock_and_read_environment, read_servers, server_from_row
+from ssod.db.environment import ENVIRONMENT_CHANGE, lock_and_read_environment
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import ServerRecord, ServerReport
 from ssod.db.revocations import revoke_certificates
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
 from ssod.db.signing.tables import SERVERS
 from ssod.errors import ServerIsMaster, ServerNotFound
+
+
+def server_from_row(connection: SigningConnection, row: Any) -> ServerRecord:
+    signer = connection.signer
+    verdict = signer.report(SERVERS, row._mapping, signer.inspect(SERVERS, row._mapping))
+    return ServerRecord(
+        row.name,
+        row.address,
+        row.may_become_master,
+        row.attached,
+        row.key_id,
+        row.sealed_key_id,
+        row.epoch,
+        row.version,
+        as_utc(row.last_seen) if row.last_seen else None,
+        row.audit_sequence,
+        row.audit_head,
+        as_utc(row.enrolled_at),
+        None if verdict.cause == "unchecked" else verdict.grants,
+    )
+
+
+def read_servers(connection: SigningConnection) -> tuple[ServerRecord, ...]:
+    return tuple(server_from_row(connection, row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
 
 
 class ServerRepository(Repository):

@@ -10,7 +10,7 @@ from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.ha.events import Deactivated
 from ssod.core.ha.hints import HINT_STOP_DUPLICATE_SERVER
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Environment
 from ssod.errors import (
     ActivationRefused,
@@ -48,7 +48,7 @@ class DeactivationResult(NamedTuple):
 
 
 class MastershipService(ServiceBase):
-    def __init__(self, context: ServiceContext, repository: EnvironmentRepository, eligibility: MasterEligibilityChecker) -> None:
+    def __init__(self, context: ServiceContext, repository: MastershipRepository, eligibility: MasterEligibilityChecker) -> None:
         super().__init__(context)
         self._heartbeat = context.ha.heartbeat
         self._keyring_store = context.ha.keyring_store

@@ -12,13 +12,15 @@ from ssod.db import schema as t
 from ssod.db.bulk import is_any_pair
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import master_transaction, read_servers, save_backup_record
+from ssod.db.environment import master_transaction
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.db.revocations import revoke_certificates, sign_revocations
+from ssod.db.servers import read_servers
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, delete_master_key_rows
+from ssod.secret.repository import save_backup_record
 
 _CERTIFICATE_COLUMNS = t.certificate.c
 

@@ -25,9 +25,11 @@ from ssod.core.ha.takeover import (
 from ssod.db import schema as t
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
-from ssod.db.environment import lock_and_read_environment, make_master, read_environment, read_servers
+from ssod.db.environment import lock_and_read_environment, read_environment
 from ssod.db.expiry import read_expiry_time
+from ssod.db.mastership import make_master
 from ssod.db.records import Environment
+from ssod.db.servers import read_servers
 
 
 def _read_takeover_pauses(connection: Connection) -> tuple[Pause, ...]:

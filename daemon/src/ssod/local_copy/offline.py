@@ -8,8 +8,8 @@ from contextlib import suppress
 from ssod.common.ports import PeerFailed, PeerRefusedAsRevoked
 from ssod.core.crypto.keyring import Keyring
 from ssod.db.database import Database
-from ssod.db.environment import read_servers
 from ssod.db.records import ServerRecord
+from ssod.db.servers import read_servers
 from ssod.local_copy.copy import CopyFailed, LocalCopy
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.ha.ledger_sync import MAX_PLAIN_SERVERS_ASKED

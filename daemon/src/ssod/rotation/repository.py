@@ -14,11 +14,12 @@ from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.entries import MAX_BATCH_BYTES
-from ssod.db.environment import master_transaction, require_master_with_secret, save_backup_record
+from ssod.db.environment import master_transaction, require_master_with_secret
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import MasterKeyRecord
 from ssod.errors import VersionConflict
 from ssod.rotation.old_versions import count_old_versions
+from ssod.secret.repository import save_backup_record
 
 ValueOwnerKind = Literal["config", "mapping"]
 

@@ -31,6 +31,7 @@ from ssod.schemas.base import format_timestamp
 from ssod.schemas.secret import About
 from ssod.secret import backup as backups
 from ssod.secret.backup import BackupDecryptionKey
+from ssod.secret.repository import SecretRepository
 from ssod.system import audit_barrier
 
 MAX_BACKUP_TEST_IDENTITIES = 8
@@ -61,19 +62,20 @@ def _describe_missing_secrets(keyring: Keyring, environment: Environment, pruned
 
 
 class SecretService(ServiceBase):
-    def __init__(self, context: ServiceContext, repository: EnvironmentRepository) -> None:
+    def __init__(self, context: ServiceContext, environment: EnvironmentRepository, repository: SecretRepository) -> None:
         super().__init__(context)
         self._fetcher = context.ha.fetcher
         self._keyring_store = context.ha.keyring_store
         self._ledger_sync = context.ha.ledger_sync
         self._notifier = context.ha.notifier
+        self._environment = environment
         self._repository = repository
         self._test_identities: OrderedDict[str, str] = OrderedDict()
         self._lock = asyncio.Lock()
 
     async def read_environment(self, call: Call) -> Environment:
         self._authorizer.authorize(call, "manage secret", audit="never")
-        return await self._executor(self._repository.read)
+        return await self._executor(self._environment.read)
 
     async def generate(self, call: Call) -> Environment:
         """Generate the first master secret of the environment. Raises NotMaster, MasterSecretExists."""
@@ -82,7 +84,7 @@ class SecretService(ServiceBase):
             self._node.require_master()
             await self._node_sync.sync_and_wait()
             self._node.view.lost_changes.raise_if_repair_needed(self._node.keyring)
-            environment = await self._executor(self._repository.read)
+            environment = await self._executor(self._environment.read)
             if environment.current_key_id is not None:
                 raise MasterSecretExists(
                     f"the environment has the master secret {environment.current_key_id.hex()}",
@@ -108,7 +110,7 @@ class SecretService(ServiceBase):
             await self._executor(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key, keyring)
             self._node.keyring_holder.set_keyring(keyring)
             await self._node_sync.sync()
-            return await self._executor(self._repository.read)
+            return await self._executor(self._environment.read)
 
     def _require_keyring(self) -> Keyring:
         if self._node.keyring is None:
@@ -186,7 +188,7 @@ class SecretService(ServiceBase):
         `decrypt_backup`.
         """
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
-        environment = await self._executor(self._repository.read)
+        environment = await self._executor(self._environment.read)
         permit.audit("compare backup")
         keyring = await backups.decrypt_backup(content, opener)
         digest = backups.sha256_hex(content)
@@ -209,7 +211,7 @@ class SecretService(ServiceBase):
                 "this server may not become master, so it keeps no keyring of its own",
                 next_step="restore on the master or on a standby (server.may_become_master)",
             )
-        environment = await self._executor(self._repository.read)
+        environment = await self._executor(self._environment.read)
         permit.audit("restore secret", "dry run" if dry_run else "")
         keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != environment.id:

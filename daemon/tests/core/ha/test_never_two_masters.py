@@ -40,7 +40,7 @@ class MasterSnapshot(NamedTuple):
 
 @dataclass
 class Row:
-    """The environment's row, changed in the same way as by db/environment.py and failover/repository.py."""
+    """The environment's row, changed in the same way as by db/mastership.py and failover/repository.py."""
 
     master: str | None = None
     epoch: int = 0

@@ -361,7 +361,7 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         await m1.secret.generate(ADMIN)
         backup = BackupRecord("a" * 64, m1.node.keyring_for_decryption().current.id, START_TIME, "m1:/backup", "passphrase")
-        m1.environment.record_backup("m1", m1.node.state.epoch, backup)
+        m1.secret_repository.record_backup("m1", m1.node.state.epoch, backup)
         m1.database.hold = database = BlockedCall()
         m1.sealed.write = disk = BlockedCall(m1.sealed.write)  # type: ignore[method-assign]
 

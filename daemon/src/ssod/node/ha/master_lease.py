@@ -10,7 +10,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.events import Activated, AnnounceMastership, DatabaseRead, Deactivated, MasterLost
 from ssod.core.ha.lease import DaemonInstance, MasterLeaseClaim, MasterLeaseHolder, MasterLeaseTracker
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, DuplicateDaemon, Instant, Mastership, old_master_lease_seconds_left
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.records import RIVAL_REPORT_INTERVAL, Environment
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.peer_notifier import PeerNotifier
@@ -22,7 +22,7 @@ class MasterLease:
     def __init__(
         self,
         node: Node,
-        repository: EnvironmentRepository,
+        repository: MastershipRepository,
         keyring_store: KeyringStore,
         executor: BlockingExecutor,
         warn: Callable[[str], None],

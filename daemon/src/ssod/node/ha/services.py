@@ -6,7 +6,7 @@ from typing import NamedTuple
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import AuditLogStatus, Peers
 from ssod.db.database import Database
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
 from ssod.node.ha.followers import FollowerTracker
 from ssod.node.ha.heartbeat import Heartbeat
@@ -14,6 +14,7 @@ from ssod.node.ha.keyring_fetcher import KeyringFetcher
 from ssod.node.ha.ledger_sync import LedgerSync
 from ssod.node.ha.master_lease import MasterLease
 from ssod.node.ha.peer_notifier import PeerNotifier
+from ssod.node.ha.repository import SyncRepository
 from ssod.node.ha.sync import DatabaseSync
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
@@ -39,15 +40,16 @@ class HaServices:
         self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
         ports.database.use_rights(node.rights)
         ports.database.restrict_to(ledger_store.own_environments)
-        self.environment, self.servers = EnvironmentRepository(ports.database), ServerRepository(ports.database)
+        self.mastership_repository, self.sync_repository = MastershipRepository(ports.database), SyncRepository(ports.database)
+        self.servers = ServerRepository(ports.database)
         self.followers = FollowerTracker(node.clock.monotonic)
         self.notifier = PeerNotifier(node, peers, self.followers)
-        self.lease = MasterLease(node, self.environment, keyring_store, executor, warn, self.notifier)
+        self.lease = MasterLease(node, self.mastership_repository, keyring_store, executor, warn, self.notifier)
         self.heartbeat = Heartbeat(node, self.servers, audit, executor, warn, ports.record_certificate)
         self.ledger_sync = LedgerSync(node, ledger_store, keyring_store, peers, self._sync_and_wait)
         self.node_sync = DatabaseSync(
             node,
-            lambda roster: executor(self.environment.read_with_servers, roster),
+            lambda roster: executor(self.sync_repository.read_with_servers, roster),
             keyring_store,
             self.ledger_sync,
             self.lease,
