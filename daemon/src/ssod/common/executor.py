@@ -15,7 +15,7 @@ from ssod.system import audit_barrier
 
 T = TypeVar("T")
 
-# The time limit. All limits of the database driver are shorter (db/engine.py). So a call takes this long only if a host is
+# The time limit. All limits of the database driver are shorter (db/engine). So a call takes this long only if a host is
 # frozen, or if no thread is free.
 BLOCKING_CALL_TIMEOUT = 10.0
 

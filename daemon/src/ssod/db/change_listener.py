@@ -23,9 +23,9 @@ from ssod.db.changes import (
     encode_change_origin,
 )
 from ssod.db.database import Database
+from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
+from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY
 from ssod.db.error_advice import describe_database_error
-from ssod.db.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
-from ssod.db.search_path import PG_SCHEMA_INFO_KEY
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
 
 if TYPE_CHECKING:  # do not load PostgreSQL's driver if SQLite is used

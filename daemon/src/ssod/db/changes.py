@@ -12,7 +12,7 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import Connection
 
-from ssod.db.search_path import PG_SCHEMA_INFO_KEY
+from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY
 from ssod.schemas.applications import ChangeKind
 
 CHANGE_NOTIFY_CHANNEL = "ssod"

@@ -13,8 +13,8 @@ from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.own_environment import foreign_database_error
 from ssod.db import schema as t
 from ssod.db.changes import TransactionChanges, collect_announced_changes
-from ssod.db.connections import DbConnectionRegistry
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
+from ssod.db.engine.connections import DbConnectionRegistry
 from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
@@ -245,7 +245,7 @@ _BEGIN_WRITE_SQL = (
     f"BEGIN ISOLATION LEVEL READ COMMITTED; {FORCE_INDEX_SCAN_SQL}; SET LOCAL plan_cache_mode = force_generic_plan;"
     f" SELECT FROM environment FOR UPDATE; SET LOCAL lock_timeout = {SHORT_LOCK_TIMEOUT}"
 )
-# Extends the time limits of db/engine.py. None of these commands fixes the moment that the transaction sees.
+# Extends the time limits of db/engine. None of these commands fixes the moment that the transaction sees.
 _LONG_READ_SETUP_SQL = "SET LOCAL statement_timeout = '10min'; SET LOCAL idle_in_transaction_session_timeout = '10min'; SET LOCAL tcp_user_timeout = '1min'"
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction
 _READ_ONLY_SQLSTATE = "25006"

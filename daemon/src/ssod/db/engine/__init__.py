@@ -1,4 +1,7 @@
-"""Connects to the SSO database. The time limits are short, so that requests get an error soon if the database is lost."""
+"""Connects to the SSO database. The time limits are short, so that requests get an error soon if the database is lost.
+
+The playbooks import `ssod.db.engine.create_database_engine` from an installed ssod of any release, so keep this name.
+"""
 
 import os
 import re
@@ -15,9 +18,9 @@ from sqlalchemy.engine.interfaces import DBAPIConnection
 from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
-from ssod.db.login import add_login_files, require_database_password
-from ssod.db.pooler import IS_POOLED_INFO_KEY, SharedSession, set_up_pooled_session
-from ssod.db.search_path import PG_SCHEMA_INFO_KEY, AmbiguousSchema, select_postgres_schema
+from ssod.db.engine.login import add_login_files, require_database_password
+from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, set_up_pooled_session
+from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY, AmbiguousSchema, select_postgres_schema
 
 # Matches the part of a URL before its parameters, if it has no password.
 _PASSWORDLESS_URL_PATTERN = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
@@ -31,7 +34,7 @@ _SESSION_KEEPALIVES = {"tcp_keepalives_idle": 5, "tcp_keepalives_interval": 2, "
 
 # The driver's time limits for a database that does not answer (seconds; milliseconds for tcp_user_timeout).
 _CONNECT_ARGS: dict[str, Any] = {
-    "connect_timeout": 2,  # libpq supports no shorter one; db/primary.py notices a lost host sooner
+    "connect_timeout": 2,  # libpq supports no shorter one; db/engine/primary.py notices a lost host sooner
     "tcp_user_timeout": 2000,
     "keepalives_idle": 2,
     "keepalives_interval": 1,
@@ -45,7 +48,7 @@ _CONNECT_ARGS: dict[str, Any] = {
 # can read.
 #
 # The option `holdfast.session` marks the session as used. If a new connection already has this mark, it comes from a connection
-# pooler that shares sessions between its clients (db/pooler.py).
+# pooler that shares sessions between its clients (db/engine/pooler.py).
 _SESSION_SETUP_SQL = """
 SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN set_config('idle_session_timeout', '0', false) END,
   CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL THEN set_config('transaction_timeout', '0', false) END,
@@ -174,7 +177,7 @@ def _parse_database_url(url: str) -> URL:
 
 
 def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts: bool, restored: bool) -> Engine:
-    from ssod.db.primary import PrimaryConnector  # do not load PostgreSQL's driver if SQLite is used
+    from ssod.db.engine.primary import PrimaryConnector  # do not load PostgreSQL's driver if SQLite is used
 
     timeouts = _NO_SESSION_TIMEOUTS if no_timeouts else _SESSION_TIMEOUTS
     settings = timeouts if no_timeouts else timeouts | _SESSION_KEEPALIVES

@@ -29,7 +29,7 @@ class SharedSession(Exception):
 
 def set_up_pooled_session(connection: Any, timeouts: dict[str, int]) -> None:
     """Set the time limits, because a pooler ignores the `options` of the login. Raises SharedSession if the session has lost the
-    mark that db/engine.py has just set. The connection must be in autocommit mode.
+    mark that db/engine has just set. The connection must be in autocommit mode.
     """
     mark, read_only, _ = connection.execute(_POOLED_SETUP_SQL, [json.dumps(timeouts)]).fetchone()
     if not mark:

@@ -21,8 +21,8 @@ from ssod.db.change_listener import PostgresChangeListener
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.db.engine.search_path import AmbiguousSchema, select_postgres_schema
 from ssod.db.migrations import is_pending, migrate, upgrade, upgrade_in_transaction
-from ssod.db.search_path import AmbiguousSchema, select_postgres_schema
 from ssod.errors import DatabaseSchemaRefused, DatabaseUnavailable
 
 
@@ -212,9 +212,7 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
 
 
 def test_recovery_moves_the_only_environment_to_public(shared: SharedDatabase) -> None:
-    move = yaml.safe_load((Path(__file__).parents[3] / "roles/recovery/vars/engines/postgresql.yml").read_text())[
-        "_sso_move_to_public"
-    ]
+    move = yaml.safe_load((Path(__file__).parents[4] / "roles/recovery/vars/engines/postgresql.yml").read_text())["_sso_move_to_public"]
     migrate(shared.url("production"))
     shared.execute(move)
     shared.execute(move)
