@@ -17,10 +17,10 @@ from pathlib import Path
 
 import uvloop
 
-from ssod.api.peer_client import PeerClient
 from ssod.common.ports import KeyringResponse, PeerFailed
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
+from ssod.node.peer_client import PeerClient
 from ssod.system import tls
 
 REFRESH_SECONDS = 60.0

@@ -34,7 +34,6 @@ from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerResolver
 from ssod.api.connection_peer import UnixPeer
 from ssod.api.handler import Request, Route
-from ssod.api.peer_client import _decode_problem_document, decode_notice_answer
 from ssod.api.request_parser import HttpRequest, RequestParser
 from ssod.api.response import json_response
 from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
@@ -71,6 +70,7 @@ from ssod.errors import (
     UnknownKeyId,
 )
 from ssod.export.document import Store
+from ssod.node.peer_client import _decode_problem_document, decode_notice_answer
 from ssod.schemas.status import Status
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SEALED_CACHE_MAGIC, SEALED_COPY_MAGIC_V1, SealedCopy, UnsealError

@@ -15,6 +15,7 @@ CLIENT_SIDE = {"cli", "client", "entsso"}
 STRICT = {"node", "failover", "servers", "daemon"}
 ALLOWED = {
     "self._dispatcher.environment_changed",  # an asyncio.Event, which its waiter clears
+    "sys.modules",  # not a collaborator
 }
 MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "popitem", "remove", "setdefault", "update"}
 

@@ -9,8 +9,8 @@ from typing import Any
 import msgspec
 from openapi_spec import description
 
-from ssod.api.peer_client import NoticeAnswer
 from ssod.core.crypto.keyring import KEYRING_DOCUMENT_FORMAT, _KeyringDocument
+from ssod.node.peer_client import NoticeAnswer
 
 # This file records the message formats that all releases have used. An older server refuses a keyring or a notification with an
 # additional field, and does not send fields that only newer servers have. So a new message needs its own URL path. Its sender must

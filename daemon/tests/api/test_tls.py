@@ -18,11 +18,11 @@ from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat
 from external_ca import CLIENT, SERVER, IssuedCertificate, issue, issue_for_name, write
 
-from ssod.api.peer_client import PeerClient
 from ssod.common.ports import PeerFailed
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
 from ssod.errors import ConfigurationRefused
+from ssod.node.peer_client import PeerClient
 from ssod.system.tls import (
     create_client_tls_context,
     create_server_tls_context,

@@ -1,1 +1,1 @@
-"""HTTP: the listeners for clients and servers, and the client for requests to the other servers."""
+"""Serves HTTP to clients and to the other servers."""

@@ -10,7 +10,6 @@ from ssod.access.policy_cache import PolicyCache
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_list import RevocationList
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.api.peer_client import PeerClient
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.config import Config, MasterConfig, ServerConfig
@@ -28,6 +27,7 @@ from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
+from ssod.node.peer_client import PeerClient
 from ssod.node.renewal_watch import RenewalRepository, RenewalWatch
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node, NodeSettings

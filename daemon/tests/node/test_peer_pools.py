@@ -13,11 +13,11 @@ import pytest
 from pki import Authority
 from waiting import LIMIT
 
-from ssod.api import peer_pools
-from ssod.api.peer_client import PeerClient
-from ssod.api.peer_pools import PeerConnectionPools
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
+from ssod.node import peer_pools
+from ssod.node.peer_client import PeerClient
+from ssod.node.peer_pools import PeerConnectionPools
 from ssod.system.tls import create_client_tls_context, create_server_tls_context
 
 ANSWER = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"

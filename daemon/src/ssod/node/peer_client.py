@@ -10,7 +10,6 @@ from typing import TypeVar
 import httpcore
 import msgspec
 
-from ssod.api.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.common.ports import (
     CertificateRenewed,
     KeyringResponse,
@@ -25,6 +24,7 @@ from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
 from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
+from ssod.node.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows
