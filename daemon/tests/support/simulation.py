@@ -57,8 +57,9 @@ from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
+from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
-from ssod.node.state import Node, NodeSettings
+from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows
 from ssod.schemas.peers import PeerLook

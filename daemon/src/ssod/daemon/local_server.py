@@ -29,8 +29,9 @@ from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.peer_client import PeerClient
 from ssod.node.renewal_watch import RenewalRepository, RenewalWatch
+from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
-from ssod.node.state import Node, NodeSettings
+from ssod.node.state import Node
 from ssod.rotation.worker_client import ReEncryptionWorkerClient
 from ssod.seal.provider import load_sealing_keys
 from ssod.system import log

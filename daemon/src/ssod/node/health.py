@@ -1,26 +1,56 @@
 """Explains the state of this server to people: what it can do, why it refuses, and what to do next. It changes nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import Protocol
 
-from ssod.common.ports import AuditLogStatus
+from ssod.common.ports import AuditLogStatus, Clock
 from ssod.core.audit import AuditProblem
-from ssod.core.crypto.keyring import decrypt_only_error
+from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.ha import health_messages as messages
 from ssod.core.ha import hints
 from ssod.core.ha.grace import GraceFacts, grace_seconds_left
-from ssod.core.ha.state import Instant, Mastership, ServerHaState, is_awaiting_next_master
+from ssod.core.ha.state import Attachment, Instant, Mastership, ServerHaState, is_awaiting_next_master
+from ssod.db.signing.state import RightsState
 from ssod.errors import Unavailable
+from ssod.node.keyring_holder import KeyringHolder
+from ssod.node.settings import NodeSettings
+from ssod.node.status import CertificateStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
+from ssod.node.view import DatabaseView
 
-if TYPE_CHECKING:
-    from ssod.node.state import Node
+
+class NodeFacts(Protocol):
+    """What `Health` reads of this server."""
+
+    state: ServerHaState
+    settings: NodeSettings
+    clock: Clock
+    keyring_holder: KeyringHolder
+    rights: RightsState
+    view: DatabaseView
+    seal: SealedFileStatus
+    memory: MemoryStatus
+    certificate: CertificateStatus
+    takeover: TakeoverStatus
+
+    @property
+    def keyring(self) -> Keyring | None: ...
+
+    @property
+    def held_key_ids(self) -> list[str]: ...
+
+    @property
+    def mastership(self) -> Mastership: ...
+
+    @property
+    def attachment(self) -> Attachment: ...
+
+    @property
+    def is_attached(self) -> bool: ...
 
 
 class Health:
-    def __init__(self, node: Node, audit: AuditLogStatus, is_policy_loaded: Callable[[], bool]) -> None:
+    def __init__(self, node: NodeFacts, audit: AuditLogStatus, is_policy_loaded: Callable[[], bool]) -> None:
         self._node = node
         self._audit = audit
         self._is_policy_loaded = is_policy_loaded

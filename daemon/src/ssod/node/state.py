@@ -4,9 +4,8 @@ import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
-from typing import NamedTuple
 
-from ssod.common.ports import AuditLogStatus, Clock, Mandate
+from ssod.common.ports import AuditLogStatus, Clock
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import (
     AnnounceMastership,
@@ -20,22 +19,15 @@ from ssod.core.ha.events import (
 )
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership, ServerHaState, is_attached_to_master, mastership_at
-from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step_state_machine
 from ssod.db.signing.state import RightsState
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster, Unavailable
 from ssod.node.clock_guard import ClockGuard
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
+from ssod.node.settings import NodeSettings
 from ssod.node.status import CertificateStatus, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
 from ssod.node.view import DatabaseView
-
-
-class NodeSettings(NamedTuple):
-    mandate: Mandate
-    may_become_master: bool
-    encrypt_while_detached: bool = False
-    promotion: PromotionPolicy = PromotionPolicy()
 
 
 class Node:
