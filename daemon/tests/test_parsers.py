@@ -61,6 +61,7 @@ from ssod.core.ha.cache_expiry import KeyringConfirmation
 from ssod.db.changes import Change, decode_changes, encode_change
 from ssod.errors import (
     MSGSPEC_DECODE_ERRORS,
+    BackupDamaged,
     CiphertextRejected,
     ConfigurationRefused,
     MalformedRequest,
@@ -68,6 +69,7 @@ from ssod.errors import (
     RequestHeadTooLarge,
     TicketRejected,
     UnknownKeyId,
+    WrongPassphrase,
 )
 from ssod.export.document import Store
 from ssod.node.peer_client import _decode_problem_document, decode_notice_answer
@@ -122,8 +124,8 @@ def file_parser(parse: Callable[[Path], object], name: str = "file") -> Callable
 
 
 def open_age_file(content: bytes) -> None:
-    answered = _decrypt_age_file(AgeRequest("open", content, identity=str(IDENTITY)))
-    assert (answered.content is None) == (answered.failure in {"wrong-passphrase", "damaged"})
+    with suppress(WrongPassphrase, BackupDamaged):
+        assert isinstance(_decrypt_age_file(AgeRequest("open", content, identity=str(IDENTITY))).content, bytes)
 
 
 IDENTITY = pyrage.x25519.Identity.generate()

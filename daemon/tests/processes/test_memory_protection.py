@@ -77,9 +77,10 @@ def test_ssod_is_protected_on_a_host_with_swap(fleet: Callable[..., Fleet], swap
         [sys.executable, "-I", "-m", "ssod.secret.age_process"],
         [sys.executable, "-I", "-m", "ssod.rotation.worker"],
         [sys.executable, "-I", "-m", "ssod.recovery.worker"],
+        [sys.executable, "-I", "-m", "ssod.snapshots.worker"],
         [*SSOCTL, "absent.sock", "secret", "backup", "--passphrase-file", "-", "--output", "backup.age"],
     ],
-    ids=["backup", "re-encryption", "recovery", "ssoctl"],
+    ids=["backup", "re-encryption", "recovery", "snapshots", "ssoctl"],
 )
 def test_process_is_protected_before_it_reads_a_key(command: list[str], tmp_path: Path) -> None:
     with subprocess.Popen([*WITH_ANOTHER_GROUP, *command], stdin=subprocess.PIPE, cwd=tmp_path) as process:

@@ -7,6 +7,7 @@ import re
 import pytest
 from cheap_age import ENCRYPTED_FILE, PASSPHRASE_OF_FILE
 
+from ssod.errors import BackupDamaged, InvalidValue, SsodError, WrongPassphrase
 from ssod.secret.age_process import AgeRequest, _decrypt_age_file, encrypt_until_min_work_factor
 
 
@@ -29,15 +30,19 @@ def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: in
     assert list(files) == []
 
 
+def test_right_passphrase_opens_a_backup() -> None:
+    assert _decrypt_age_file(AgeRequest("open", ENCRYPTED_FILE, PASSPHRASE_OF_FILE)).content == b"a keyring"
+
+
 @pytest.mark.parametrize(
-    ("content", "passphrase", "failure"),
+    ("content", "passphrase", "error", "message"),
     [
-        (ENCRYPTED_FILE, PASSPHRASE_OF_FILE, None),
-        (ENCRYPTED_FILE, "another", "wrong-passphrase"),
-        (ENCRYPTED_FILE[:-1], PASSPHRASE_OF_FILE, "damaged"),
-        (FASTER, PASSPHRASE_OF_FILE, "too-slow"),
+        (ENCRYPTED_FILE, "another", WrongPassphrase, "does not open"),
+        (ENCRYPTED_FILE[:-1], PASSPHRASE_OF_FILE, BackupDamaged, "cut off"),
+        (FASTER, PASSPHRASE_OF_FILE, InvalidValue, "too slow"),
     ],
-    ids=["right", "wrong", "cut off", "too much work for this machine"],
+    ids=["wrong", "cut off", "too much work for this machine"],
 )
-def test_age_reports_why_a_backup_does_not_open(content: bytes, passphrase: str, failure: str | None) -> None:
-    assert _decrypt_age_file(AgeRequest("open", content, passphrase)).failure == failure
+def test_age_reports_why_a_backup_does_not_open(content: bytes, passphrase: str, error: type[SsodError], message: str) -> None:
+    with pytest.raises(error, match=message):
+        _decrypt_age_file(AgeRequest("open", content, passphrase))

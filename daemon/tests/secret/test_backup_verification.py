@@ -12,7 +12,8 @@ from simulation import ADMIN, START_TIME, Host, World
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.errors import BackupOfAnotherEnvironment, BackupTooOld, NotBackedUp
-from ssod.secret.age_process import AgeProcessResult, AgeRequest
+from ssod.schemas.worker import WorkerAnswer
+from ssod.secret.age_process import AgeRequest, AgeResult
 from ssod.secret.backup import AGE_BINARY_HEADER, BackupDecryptionKey
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -25,7 +26,8 @@ class FakeAge:
 
     async def communicate(self, request: bytes) -> tuple[bytes, None]:
         content = msgspec.json.decode(request, type=AgeRequest).content
-        return msgspec.json.encode(AgeProcessResult(content.removeprefix(AGE_BINARY_HEADER))), None
+        result = msgspec.json.encode(AgeResult(content.removeprefix(AGE_BINARY_HEADER)))
+        return msgspec.json.encode(WorkerAnswer(msgspec.Raw(result))), None
 
 
 @pytest.fixture(autouse=True)

@@ -57,18 +57,3 @@ class TakeOverReport(msgspec.Struct, frozen=True):
     epoch: int
     removed_servers: list[str]
     moved_mappings: int
-
-
-class RecoveryErrorDetails(msgspec.Struct, frozen=True):
-    problem: str
-    detail: str
-    next_step: str | None
-    conditions: tuple[str, ...]
-
-
-class RecoveryResponse(msgspec.Struct, omit_defaults=True):
-    """The answer. Exactly one of its members is set."""
-
-    proof: VerificationReport | None = None
-    taken: TakeOverReport | None = None
-    refusal: RecoveryErrorDetails | None = None

@@ -7,7 +7,6 @@ import msgspec
 
 from ssod.core.snapshots import format_age
 from ssod.schemas.base import ApiAnswer, Time
-from ssod.schemas.recovery import RecoveryErrorDetails
 
 PlaceKind = Literal["server", "directory", "rclone"]
 
@@ -193,10 +192,3 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     rights_checked: bool
     database: DumpFile
     secret: SecretFile
-
-
-class JobAnswer(msgspec.Struct, frozen=True):
-    """What snapshots/worker.py writes."""
-
-    result: msgspec.Raw = msgspec.Raw(b"null")
-    refusal: RecoveryErrorDetails | None = None

@@ -1,12 +1,7 @@
-"""Encrypts and decrypts files in the format of the program `age`, in a separate process. Encryption with a passphrase takes
+"""Encrypts and decrypts files in the format of the program `age`, in a worker process. Encryption with a passphrase takes
 seconds. Inside `ssod`, it would block all other requests.
-
-It reads one JSON request from standard input and writes one JSON answer to standard output. So key bytes and passphrases go through
-a pipe, never through argv or the environment.
 """
 
-import os
-import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Literal
@@ -14,8 +9,8 @@ from typing import Literal
 import msgspec
 
 from ssod.core.crypto import shares
-from ssod.errors import SharesRefused
-from ssod.system.memory import protect_memory
+from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
+from ssod.system.worker_process import serve_requests
 
 # `age` refuses a file if it estimates that decryption takes too long. On a busy machine, this estimate can be far too high, so try
 # this many times.
@@ -25,6 +20,9 @@ SCRYPT_EXCESSIVE_WORK_MESSAGE = "Excessive work parameter"
 # guess. This is the lowest work factor that OWASP's Password Storage Cheat Sheet recommends. A slow machine never reaches it.
 MIN_SCRYPT_WORK_FACTOR = 17
 MAX_AGE_ENCRYPT_ATTEMPTS = 5
+
+# The errors with which this process answers.
+AGE_ERRORS = (BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase)
 
 
 class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -40,16 +38,13 @@ class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
     shares: list[str] = []
 
 
-class AgeProcessResult(msgspec.Struct, forbid_unknown_fields=True):
-    """`content` is the result. After an error, it is None, and `failure` is the reason. If a file was encrypted for recipients,
-    `identity` is an extra private key that can decrypt it. With this key, `ssod` tests the file.
+class AgeResult(msgspec.Struct, forbid_unknown_fields=True):
+    """If a file was encrypted for recipients, `identity` is an extra private key that can decrypt it. With this key, `ssod` tests
+    the file.
     """
 
-    content: bytes | None = None
-    failure: Literal["wrong-passphrase", "damaged", "bad-recipient", "bad-identity", "bad-shares", "too-slow"] | None = None
+    content: bytes
     identity: str | None = None
-    detail: str = ""
-    next_step: str | None = None
 
 
 def _scrypt_work_factor(sealed: bytes) -> int:
@@ -65,62 +60,65 @@ def encrypt_until_min_work_factor(encrypt: Callable[[], bytes]) -> bytes:
     return max(files, key=_scrypt_work_factor)
 
 
-def _encrypt_age_file(request: AgeRequest) -> AgeProcessResult:
+def _encrypt_age_file(request: AgeRequest) -> AgeResult:
     import pyrage
 
     if request.passphrase is not None:
-        return AgeProcessResult(
-            encrypt_until_min_work_factor(partial(pyrage.passphrase.encrypt, request.content, request.passphrase))
-        )
+        return AgeResult(encrypt_until_min_work_factor(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
     try:
         recipients = [pyrage.x25519.Recipient.from_str(text) for text in request.recipients]
     except pyrage.RecipientError:
-        return AgeProcessResult(failure="bad-recipient")
+        raise InvalidValue(
+            "a recipient is not an age public key", next_step="recipients begin with age1; see `age-keygen`"
+        ) from None
     # Only the recipients can decrypt the file, but `ssod` must test it. So add one more recipient, only for this test.
     test_identity = pyrage.x25519.Identity.generate()
-    return AgeProcessResult(pyrage.encrypt(request.content, [*recipients, test_identity.to_public()]), identity=str(test_identity))
+    return AgeResult(pyrage.encrypt(request.content, [*recipients, test_identity.to_public()]), identity=str(test_identity))
 
 
-def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeProcessResult:
+def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeResult:
     import pyrage
 
     for _try in range(MAX_AGE_DECRYPT_ATTEMPTS):
         try:
-            return AgeProcessResult(pyrage.passphrase.decrypt(content, passphrase))
+            return AgeResult(pyrage.passphrase.decrypt(content, passphrase))
         except pyrage.DecryptError as error:
             if not str(error).startswith(SCRYPT_EXCESSIVE_WORK_MESSAGE):
                 raise
-    return AgeProcessResult(failure="too-slow")
+    raise InvalidValue(
+        "this machine is too busy or too slow for the backup's passphrase, which was made to take a second on another one",
+        next_step="try again when it has less to do, or on a faster machine",
+    )
 
 
-def _decrypt_age_file(request: AgeRequest) -> AgeProcessResult:
+def _decrypt_age_file(request: AgeRequest) -> AgeResult:
     import pyrage
 
     try:
         if request.passphrase is not None:
             return _decrypt_with_passphrase(request.content, request.passphrase)
-        try:
-            text = shares.combine_shares(request.shares).decode() if request.shares else request.identity or ""
-            identity = pyrage.x25519.Identity.from_str(text.strip())
-        except SharesRefused as refusal:
-            return AgeProcessResult(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
-        except pyrage.IdentityError:
-            return AgeProcessResult(failure="bad-identity")
-        return AgeProcessResult(pyrage.decrypt(request.content, [identity]))
+        text = shares.combine_shares(request.shares).decode() if request.shares else request.identity or ""
+        return AgeResult(pyrage.decrypt(request.content, [pyrage.x25519.Identity.from_str(text.strip())]))
+    except pyrage.IdentityError:
+        raise InvalidValue("the identity is not an age secret key", next_step="identities begin with AGE-SECRET-KEY-1") from None
     except pyrage.DecryptError as error:
         # For a wrong key and for damaged data, pyrage raises the same exception with different messages.
-        wrong = str(error) in {"Decryption failed", "No matching keys found"}
-        return AgeProcessResult(failure="wrong-passphrase" if wrong else "damaged")
+        if str(error) in {"Decryption failed", "No matching keys found"}:
+            raise WrongPassphrase(
+                "the backup does not open with this passphrase or identity",
+                next_step="read the reminder in FILE.about.json; the file itself seems to be intact",
+            ) from None
+        raise BackupDamaged(
+            "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with FILE.about.json"
+        ) from None
+
+
+def _handle_age_request(request: AgeRequest) -> AgeResult:
+    return _encrypt_age_file(request) if request.act == "seal" else _decrypt_age_file(request)
 
 
 def main() -> None:
-    protect_memory()
-    request = msgspec.json.decode(sys.stdin.buffer.read(), type=AgeRequest)
-    response = _encrypt_age_file(request) if request.act == "seal" else _decrypt_age_file(request)
-    sys.stdout.buffer.write(msgspec.json.encode(response))
-    sys.stdout.buffer.flush()
-    # Exit at once. A normal exit would first delete all Python modules, which takes a tenth of this process's CPU time.
-    os._exit(0)
+    serve_requests(AgeRequest, _handle_age_request, errors=AGE_ERRORS)
 
 
 if __name__ == "__main__":

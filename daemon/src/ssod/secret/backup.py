@@ -11,8 +11,9 @@ import msgspec
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.limits import MAX_SECRET_BACKUP_BYTES
 from ssod.core.text import NotText, decode_file
-from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
-from ssod.secret.age_process import AgeProcessResult, AgeRequest
+from ssod.errors import BackupDamaged, InvalidValue, SsodError
+from ssod.schemas.worker import WorkerAnswer, WorkerError
+from ssod.secret.age_process import AGE_ERRORS, AgeRequest, AgeResult
 
 KEYRING_BACKUP_FORMAT = "holdfast backup 1"
 AGE_BINARY_HEADER, AGE_ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
@@ -26,7 +27,7 @@ class BackupDecryptionKey(msgspec.Struct, frozen=True):
     shares: list[str] = []
 
 
-async def _run_age(request: AgeRequest) -> AgeProcessResult:
+async def _run_age(request: AgeRequest) -> AgeResult:
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-I", "-m", "ssod.secret.age_process", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
@@ -37,7 +38,12 @@ async def _run_age(request: AgeRequest) -> AgeProcessResult:
         raise
     if process.returncode != 0:
         raise RuntimeError(f"the age process ended with status {process.returncode}")
-    return msgspec.json.decode(out, type=AgeProcessResult)
+    return WorkerAnswer.decode(out).unwrap(AgeResult, _to_exception)
+
+
+def _to_exception(error: WorkerError) -> SsodError:
+    kind = next(each for each in AGE_ERRORS if each.problem == error.problem)
+    return kind(error.detail, next_step=error.next_step)
 
 
 async def encrypt_backup(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
@@ -53,8 +59,6 @@ async def encrypt_with_age(content: bytes, passphrase: str | None, recipients: l
     if passphrase is not None and len(passphrase) < 12:
         raise InvalidValue("the passphrase is too short", next_step="use at least 12 characters")
     answer = await _run_age(AgeRequest("seal", content, passphrase, recipients))
-    if answer.content is None:
-        raise InvalidValue("a recipient is not an age public key", next_step="recipients begin with age1; see `age-keygen`")
     return answer.content, answer.identity
 
 
@@ -86,24 +90,6 @@ async def decrypt_with_age(content: bytes, opener: BackupDecryptionKey) -> bytes
     if not content.startswith((AGE_BINARY_HEADER, AGE_ARMOR_HEADER)):
         raise BackupDamaged("the file is not an age file", next_step="take another copy of the backup")
     answer = await _run_age(AgeRequest("open", content, opener.passphrase, [], opener.identity, opener.shares))
-    if answer.failure == "bad-shares":
-        raise SharesRefused(answer.detail, next_step=answer.next_step)
-    if answer.failure == "bad-identity":
-        raise InvalidValue("the identity is not an age secret key", next_step="identities begin with AGE-SECRET-KEY-1")
-    if answer.failure == "wrong-passphrase":
-        raise WrongPassphrase(
-            "the backup does not open with this passphrase or identity",
-            next_step="read the reminder in FILE.about.json; the file itself seems to be intact",
-        )
-    if answer.failure == "too-slow":
-        raise InvalidValue(
-            "this machine is too busy or too slow for the backup's passphrase, which was made to take a second on another one",
-            next_step="try again when it has less to do, or on a faster machine",
-        )
-    if answer.content is None:
-        raise BackupDamaged(
-            "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with FILE.about.json"
-        )
     return answer.content
 
 

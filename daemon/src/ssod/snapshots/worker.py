@@ -1,20 +1,10 @@
-"""Does one job of jobs.py in a separate process with low priority, so that requests to `ssod` need not wait.
-
-The process reads the job as JSON from standard input, and writes the result to standard output. So key bytes and passphrases go
-through a pipe, never through argv or the environment.
-"""
+"""Does one job of jobs.py in a worker process with low priority, so that requests to `ssod` need not wait."""
 
 import os
-import sys
-from contextlib import suppress
 from pathlib import Path
 
-import msgspec
-
 from ssod.core.snapshots import parse_snapshot_name
-from ssod.errors import SnapshotFailed, SsodError
-from ssod.schemas.recovery import RecoveryErrorDetails
-from ssod.schemas.snapshots import JobAnswer
+from ssod.errors import SnapshotFailed
 from ssod.snapshots import jobs
 from ssod.snapshots.directory import Directory, OwnDirectory
 from ssod.snapshots.fetch import fetch_snapshot
@@ -23,7 +13,7 @@ from ssod.snapshots.key import create_key
 from ssod.snapshots.places import Place, SavedCopy, check_copy, describe_error, save_copy
 from ssod.snapshots.rclone import RclonePlace
 from ssod.snapshots.standby import StandbyClient
-from ssod.system.memory import protect_memory
+from ssod.system.worker_process import lower_priority, serve_requests
 
 # With the lowest priority, a snapshot would never end on a busy host.
 NICENESS = 10
@@ -83,30 +73,18 @@ def run_job(job: jobs.Job) -> object:  # noqa: PLR0911  one for each job
             return unpack_snapshot(job)
 
 
-def _refusal(error: SsodError) -> JobAnswer:
-    return JobAnswer(refusal=RecoveryErrorDetails(error.problem, error.detail, error.next_step, error.conditions))
+def _handle_job(job: jobs.Job) -> object:
+    if isinstance(job, jobs.Make | jobs.Copy | jobs.Check):
+        lower_priority(NICENESS)
+    try:
+        return run_job(job)
+    except OSError as error:
+        raise SnapshotFailed(describe_error(error) + (f": {error.filename}" if error.filename else "")) from None
 
 
 def main() -> None:
-    protect_memory()
     os.umask(0o077)
-    job = msgspec.json.decode(sys.stdin.buffer.read(), type=jobs.Job)
-    if isinstance(job, jobs.Make | jobs.Copy | jobs.Check):
-        with suppress(OSError):  # if the priority cannot be changed, continue with the present one
-            os.nice(NICENESS)
-    try:
-        answer = JobAnswer(msgspec.Raw(msgspec.json.encode(run_job(job))))
-    except SsodError as error:
-        answer = _refusal(error)
-    except OSError as error:
-        answer = _refusal(SnapshotFailed(describe_error(error) + (f": {error.filename}" if error.filename else "")))
-    except KeyboardInterrupt:  # ssoctl reports it
-        sys.exit(130)
-    with suppress(BrokenPipeError):  # ssod has ended in the meantime
-        sys.stdout.buffer.write(msgspec.json.encode(answer))
-        sys.stdout.buffer.flush()
-    # Exit at once. A normal exit would first delete all Python modules.
-    os._exit(0)
+    serve_requests(jobs.Job, _handle_job)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from typing import TypeVar
 import msgspec
 
 from ssod.errors import SnapshotFailed
-from ssod.schemas.snapshots import JobAnswer
+from ssod.schemas.worker import WorkerAnswer
 from ssod.snapshots.jobs import Job
 
 T = TypeVar("T")
@@ -40,7 +40,4 @@ async def run_in_worker(job: Job, result_type: type[T], timeout: float) -> T:
         raise SnapshotFailed(
             f"the process for snapshots ended with status {process.returncode}", next_step="see the journal of ssod"
         )
-    answer = msgspec.json.decode(output, type=JobAnswer)
-    if answer.refusal is not None:
-        raise SnapshotFailed(answer.refusal.detail, next_step=answer.refusal.next_step)
-    return msgspec.json.decode(answer.result, type=result_type)
+    return WorkerAnswer.decode(output).unwrap(result_type, lambda error: SnapshotFailed(error.detail, next_step=error.next_step))

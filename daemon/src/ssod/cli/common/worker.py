@@ -8,12 +8,13 @@ from typing import TypeVar
 import msgspec
 
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
-from ssod.schemas.recovery import RecoveryErrorDetails
+from ssod.schemas.worker import WorkerAnswer, WorkerError
 
 T = TypeVar("T")
 
 
-def run_worker(module: str, request: Mapping[str, object], answer_type: type[T]) -> T:
+def run_worker(module: str, request: Mapping[str, object], result_type: type[T]) -> T:
+    """Raises ProblemError if the worker refuses the request."""
     try:
         content = msgspec.json.encode(request)
     except UnicodeEncodeError:
@@ -22,11 +23,8 @@ def run_worker(module: str, request: Mapping[str, object], answer_type: type[T])
     process = subprocess.run(command, input=content, stdout=subprocess.PIPE, check=False)  # noqa: S603  our own module
     if process.returncode != 0:
         raise CliError(f"the process {module} ended with status {process.returncode}", next_step="see its messages above")
-    return msgspec.json.decode(process.stdout, type=answer_type)
+    return WorkerAnswer.decode(process.stdout).unwrap(result_type, _to_problem)
 
 
-def raise_refusal(refusal: RecoveryErrorDetails | None) -> None:
-    if refusal is not None:
-        raise ProblemError(
-            refusal.detail, name=refusal.problem, status=409, conditions=refusal.conditions, next_step=refusal.next_step or ""
-        )
+def _to_problem(error: WorkerError) -> ProblemError:
+    return ProblemError(error.detail, name=error.problem, status=409, conditions=error.conditions, next_step=error.next_step or "")

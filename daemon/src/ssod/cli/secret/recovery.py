@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import base64
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, cast
+from typing import TYPE_CHECKING, Annotated, TypeVar
 from urllib.parse import urlsplit
 
 import msgspec
@@ -20,15 +20,17 @@ from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
-from ssod.cli.common.worker import raise_refusal, run_worker
+from ssod.cli.common.worker import run_worker
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_backup_keys
 from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
-from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
+from ssod.schemas.recovery import TakeOverReport, VerificationReport
 from ssod.system.disk import sync_path
 
 if TYPE_CHECKING:
     from ssod.core.ha.ledger import Ledger
+
+T = TypeVar("T")
 
 SQLITE_URL_PREFIX = "sqlite:///"
 
@@ -60,10 +62,9 @@ def prove(  # noqa: PLR0913  the parameters are the flags
 ) -> None:
     """Prove that a backup opens a restored copy of the SSO database. Prints counts, and never a value. Needs no ssod."""
     keys, ledgers = read_backup_keys(passphrase_file, identity_file, share_files), ledger and read_ledger_option(ledger)
-    response = try_backup_keys(
-        keys, lambda key: _run_recovery_worker("prove", backup, database, key, sample=sample, ledgers=ledgers)
+    proof = try_backup_keys(
+        keys, lambda key: _run_recovery_worker("prove", backup, database, key, VerificationReport, sample=sample, ledgers=ledgers)
     )
-    proof = cast("VerificationReport", response.proof)
     if as_json:
         print_indented_json(msgspec.json.encode(proof))
         return
@@ -95,8 +96,9 @@ def recover(  # noqa: PLR0913  the parameters are the flags
     renamed = {} if principals is None else _read_principal_renames(principals)
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
     with get_session(context).steps.track(ChangeStep("the copy was changed", "ssoctl secret prove")):
-        response = try_backup_keys(keys, lambda key: _run_recovery_worker("take over", backup, database, key, renamed=renamed))
-    result = cast("TakeOverReport", response.taken)
+        result = try_backup_keys(
+            keys, lambda key: _run_recovery_worker("take over", backup, database, key, TakeOverReport, renamed=renamed)
+        )
     if as_json:
         print_indented_json(msgspec.json.encode(result))
         return
@@ -200,10 +202,8 @@ def read_ledger_option(file: Path) -> list[Ledger]:
         raise UsageError(f"{file} is not a ledger: {error}", next_step="name a copy of a server's ledger.json") from None
 
 
-def _run_recovery_worker(action: str, backup: Path, database: str, key: BackupKey, **options: object) -> RecoveryResponse:
+def _run_recovery_worker(action: str, backup: Path, database: str, key: BackupKey, result_type: type[T], **options: object) -> T:
     """A separate process opens the backup, so that the keyring is gone when it ends."""
     content = base64.b64encode(read_file_or_stdin(backup, "the backup")).decode()
     request = {"act": action, "url": check_restored_database_url(database), "backup": content, "opener": key, **options}
-    response = run_worker("ssod.recovery.worker", request, RecoveryResponse)
-    raise_refusal(response.refusal)
-    return response
+    return run_worker("ssod.recovery.worker", request, result_type)

@@ -13,7 +13,7 @@ from ssod.cli.common.files import check_output_path, require_unused_path, write_
 from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.tables import build_table
-from ssod.cli.common.worker import raise_refusal, run_worker
+from ssod.cli.common.worker import run_worker
 from ssod.cli.secret.backup_keys import (
     IdentityFile,
     PassphraseFile,
@@ -23,7 +23,7 @@ from ssod.cli.secret.backup_keys import (
     read_backup_protection,
     try_backup_keys,
 )
-from ssod.schemas.snapshots import FetchedSnapshot, FoundSnapshots, JobAnswer, Manifest
+from ssod.schemas.snapshots import FetchedSnapshot, FoundSnapshots, Manifest
 
 T = TypeVar("T")
 # Where the role server puts rclone's configuration.
@@ -131,6 +131,4 @@ def _rclone_config(given: Path | None) -> str | None:
 
 def _run_job(name: str, arguments: Mapping[str, object], result_type: type[T]) -> T:
     """snapshots/jobs.py defines the jobs."""
-    answer = run_worker("ssod.snapshots.worker", {"type": name, **arguments}, JobAnswer)
-    raise_refusal(answer.refusal)
-    return msgspec.json.decode(answer.result, type=result_type)
+    return run_worker("ssod.snapshots.worker", {"type": name, **arguments}, result_type)
