@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import sys
 import typing as t
 from pathlib import Path
@@ -13,11 +12,12 @@ sys.path.append(str(Path(__file__).parent))
 
 import collection_surface
 from comparison import RELEASES, check, find_breaks
+from interface_list import COLLECTION_LIST, InterfaceList
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 def test_collection_keeps_every_released_interface(release: Path) -> None:
-    check(release / "collection.json", collection_surface.surface())
+    check(release.name, InterfaceList.read(COLLECTION_LIST).offered_by(release.name), collection_surface.surface())
 
 
 def test_private_plugins_are_not_recorded_as_interfaces() -> None:
@@ -32,7 +32,7 @@ def test_a_plugin_says_that_it_is_private_exactly_if_its_name_begins_with_an_und
 
 
 def test_a_new_plugin_for_the_roles_is_private() -> None:
-    released = {place for release in RELEASES for place in json.loads((release / "collection.json").read_text())}
+    released = set(InterfaceList.read(COLLECTION_LIST).places)
     internal = {plugin for plugin, summary in collection_surface.short_descriptions().items() if summary.startswith("Internal")}
     assert internal - released == set()
 

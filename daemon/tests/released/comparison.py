@@ -11,7 +11,8 @@ from pathlib import Path
 
 Surface = dict[str, list[str]]
 
-RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/ssod.json"))
+# The directories with the data of each release.
+RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/README.md"))
 
 # Released interfaces that today's code must not offer, in the form that `broken` uses, with the reason why keeping them would be
 # wrong.
@@ -62,12 +63,12 @@ def _needed(line: str) -> list[str]:
     return line.removeprefix(_NEEDS).split(_OR) if line.startswith(_NEEDS) else []
 
 
-def check(recorded: Path, today: Surface) -> None:
+def check(release: str, released: Surface, today: Surface) -> None:
     """Fail with a list of everything that is lost, and say what to do about it."""
-    lost = find_breaks(json.loads(recorded.read_text()), today)
+    lost = find_breaks(released, today)
     assert not lost, "\n".join(
         [
-            f"Release {recorded.parent.name} offered this, and somebody uses it:",
+            f"Release {release} offered this, and somebody uses it:",
             *(f"  {line}" for line in lost),
             "Keep a name that is gone as an alias of the new one. Keep a default as it was. Give a new requirement a default.",
             f"If it was wrong to offer it, say why in WITHDRAWN ({Path(__file__).name}) and in the changelog.",
@@ -76,6 +77,6 @@ def check(recorded: Path, today: Surface) -> None:
 
 
 def format_surface(surface: Surface) -> str:
-    """The text for a release's file. Each entry has its own line, so that a diff shows additions."""
+    """The text that `make.py` reads, with each entry on its own line."""
     ordered = {place: sorted(set(lines)) for place, lines in sorted(surface.items())}
     return json.dumps(ordered, indent=1, ensure_ascii=False) + "\n"

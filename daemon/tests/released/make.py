@@ -1,15 +1,16 @@
 """Creates the reference files of a release. The tests in this directory compare today's code with these files.
     python daemon/tests/released/make.py TAG        in a clone, as root, after `scripts/test`
 
-writes the directory TAG beside this file. `ssod.json` and `collection.json` list the release's interfaces. The other files are the
-data of its ssod (`record_data.py`). Run this once for each release, and commit the directory. Never change it afterwards: if a test
-fails because of it, users would have the same problem. TAG may also be a commit.
+adds the release's interfaces to `ssod.json` and `collection.json` (`interface_list.py`), and writes the data of its ssod into the
+directory TAG beside this file (`record_data.py`). Run this once for each release, the oldest first, and commit the result. Never
+change it afterwards: if a test fails because of it, users would have the same problem. TAG may also be a commit.
 
 The tests of the new data pass only after one minute, when the recorded ticket has expired.
 """
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -21,13 +22,15 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from interface_list import COLLECTION_LIST, SSOD_LIST, InterfaceList
+
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
-SURFACES = {"ssod.json": HERE / "ssod_surface.py", "collection.json": PROJECT / "tests/project/collection_surface.py"}
+SURFACES = {SSOD_LIST: HERE / "ssod_surface.py", COLLECTION_LIST: PROJECT / "tests/project/collection_surface.py"}
 
 
 README = """\
-# What release {release} offers, and what its ssod left on a disk
+# What the ssod of release {release} left on a disk
 
 The keys, passwords and passphrases here are test data. They protect nothing.
 
@@ -77,11 +80,14 @@ def main(release: str) -> None:
         (made / "README.md").write_text(README.format(release=release))
         python = interpreter(tree)
         environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
-        for name, tool in SURFACES.items():
-            with (made / name).open("wb") as file:
-                subprocess.run([python, tree / tool.relative_to(PROJECT)], env=environment, stdout=file, check=True)
+        lists = {file: InterfaceList.read(file) for file in SURFACES}
+        for file, tool in SURFACES.items():
+            surface = subprocess.check_output([python, tree / tool.relative_to(PROJECT)], env=environment)
+            lists[file].add_release(release, json.loads(surface))
         subprocess.run([python, tree / HERE.relative_to(PROJECT) / "record_data.py", made], env=environment, check=True)
         shutil.copytree(made, HERE / release)
+        for file, interfaces in lists.items():
+            interfaces.write(file)
 
 
 if __name__ == "__main__":

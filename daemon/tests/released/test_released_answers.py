@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from pathlib import Path
 
 import msgspec
 import pytest
 from comparison import RELEASES
+from interface_list import SSOD_LIST, InterfaceList
 from openapi_spec import described_routes
 from schemas import Schemas
 
@@ -17,7 +17,7 @@ ALWAYS = " is always there"
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 def test_a_field_that_a_release_does_not_send_has_a_default(release: Path) -> None:
-    recorded = json.loads((release / "ssod.json").read_text())
+    recorded = InterfaceList.read(SSOD_LIST).offered_by(release.name)
     needed, new = 0, []
     for route in described_routes():
         kind = route.description.answer
