@@ -1,4 +1,4 @@
-"""Every link in a Markdown file leads to an existing file and heading."""
+"""Every link in a written or generated page leads to an existing file and heading."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import pytest
 
 PROJECT = Path(__file__).parents[2]
 PAGES = subprocess.run(["git", "ls-files", "*.md"], cwd=PROJECT, check=True, capture_output=True, text=True).stdout.split()
+GENERATED_PAGES = sorted((PROJECT / "docs" / "reference" / "collection").glob("*.rst"))
 
 
 def read_prose(page: Path) -> str:
@@ -38,6 +39,32 @@ def test_links_lead_to_existing_files_and_headings(page: str) -> None:
         if not target.exists() or (anchor and anchor not in anchors(target)):
             broken.append(link)
     assert broken == []
+
+
+def generated_anchors(page: Path) -> set[str]:
+    """The ids in the HTML tables, and the names of the headings."""
+    text = page.read_text(encoding="utf-8")
+    headings = re.findall(r"^(\w.*)\n[-+~]{3,}$", text, re.MULTILINE)
+    return {*re.findall(r' id="([^"]+)"', text), *(heading.lower().replace(" ", "-") for heading in headings)}
+
+
+@pytest.mark.parametrize("page", GENERATED_PAGES, ids=lambda page: page.name)
+def test_links_of_a_generated_page_lead_to_existing_files_and_anchors(page: Path) -> None:
+    text = page.read_text(encoding="utf-8")
+    links = [*re.findall(r"<([^<>\s]+)>`_", text), *re.findall(r'href="([^"]+)"', text)]
+    broken = []
+    for link in (link for link in links if not link.startswith("https://")):
+        file, _hash, anchor = link.partition("#")
+        target = page.parent / file if file else page
+        if not target.is_file() or (anchor and anchor not in generated_anchors(target)):
+            broken.append(link)
+    assert broken == []
+
+
+def test_only_public_modules_and_lookups_have_a_generated_page() -> None:
+    titles = [page.read_text(encoding="utf-8").splitlines()[2] for page in GENERATED_PAGES]
+    assert titles
+    assert [title for title in titles if not re.match(r"holdfast\.sso\.[a-z]\w* (module|lookup) -- (?!Internal)", title)] == []
 
 
 def test_index_lists_every_page() -> None:
