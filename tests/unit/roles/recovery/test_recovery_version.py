@@ -100,6 +100,13 @@ def test_a_recovery_to_an_older_postgresql_is_refused(tmp_path: pathlib.Path, cl
     assert ("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15" in " ".join(output.split())) == is_refused, output
 
 
+@pytest.mark.parametrize("message", ["it is cut off", "sh: it is cut off"])
+def test_a_drill_names_the_failed_program_once(message: str) -> None:
+    prover = load("sso-prove")
+    with pytest.raises(prover.Refused, match=r"^sh: it is cut off$"):
+        prover.run("/bin/sh", "-c", f"echo {message} >&2; exit 1")
+
+
 @pytest.mark.needs("postgres")
 def test_a_drill_on_an_older_postgresql_is_refused(tmp_path: pathlib.Path) -> None:
     (tmp_path / "dump").write_bytes(FROM_17.replace(b"17.10", b"99.10"))

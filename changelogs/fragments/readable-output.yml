@@ -1,0 +1,3 @@
+---
+bugfixes:
+  - drill.yml - a message of ``ssoctl`` no longer begins with ``ssoctl`` twice.
