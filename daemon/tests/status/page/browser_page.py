@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import os
-from pathlib import Path
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 from urllib.parse import urlsplit
 
-from playwright.sync_api import Browser, Locator, expect
+from needs import find_program
+from playwright.sync_api import Browser, Locator, expect, sync_playwright
 
 # In milliseconds. A page updates every two seconds, and a server notices within a few seconds that its master is dead.
 TIMEOUT_MS = 60_000
@@ -27,6 +29,30 @@ _CONTRAST = """selector => {
   const two = [getComputedStyle(element).color, getComputedStyle(behind).backgroundColor].map(light).sort((a, b) => b - a);
   return (two[0] + 0.05) / (two[1] + 0.05);
 }"""
+
+# The words that begin on one line and end on the next. A key id is no word.
+_BROKEN_WORDS = """() => {
+  const broken = [], texts = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
+  while (texts.nextNode()) {
+    if (texts.currentNode.parentElement.closest("thead")) continue;  // hidden on a phone
+    for (const word of texts.currentNode.data.matchAll(/\\b[a-z]+\\b/gi)) {
+      const range = new Range();
+      range.setStart(texts.currentNode, word.index);
+      range.setEnd(texts.currentNode, word.index + word[0].length);
+      if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(word[0]);
+    }
+  }
+  return broken;
+}"""
+
+
+@contextmanager
+def running_browser() -> Iterator[Browser]:
+    arguments = ["--no-sandbox"] if os.getuid() == 0 else []  # root cannot use the sandbox. Only this page is opened
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=find_program("chromium"), args=arguments)
+        yield browser
+        browser.close()
 
 
 class BrowserPage:
@@ -78,11 +104,9 @@ class BrowserPage:
     def contrast(self, selector: str) -> float:
         return float(self.page.evaluate(_CONTRAST, selector))
 
-    def save_screenshot(self, name: str) -> None:
-        """Write a picture for the documentation, if requested."""
-        directory = os.environ.get("HOLDFAST_SCREENSHOTS")
-        if directory:
-            self.page.screenshot(path=Path(directory) / f"status-{name}.png")
+    @property
+    def broken_words(self) -> list[str]:
+        return list(self.page.evaluate(_BROKEN_WORDS))
 
     def close(self) -> None:
         self._context.close()

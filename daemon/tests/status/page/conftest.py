@@ -1,11 +1,7 @@
-"""A real browser with real servers: Debian's Chromium, ssod processes, and a PostgreSQL server for the tests.
-
-With HOLDFAST_SCREENSHOTS=DIRECTORY, the tests write the pictures for docs/operations/status-page.md to this directory.
-"""
+"""A real browser with real servers: Debian's Chromium, ssod processes, and a PostgreSQL server for the tests."""
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
@@ -14,12 +10,12 @@ from typing import Any
 
 import pytest
 from api_requests import Files
-from browser_page import BrowserPage
+from browser_page import BrowserPage, running_browser
 from databases import create_schema
-from needs import find_program, require
+from needs import require
 from page_servers import FleetFactory, PageFleet, all_have_reported
 from pki import Authority
-from playwright.sync_api import Browser, sync_playwright
+from playwright.sync_api import Browser
 from postgres import Postgres, running_postgres
 from servers import Fleet
 from waiting import wait_for
@@ -29,11 +25,8 @@ from waiting import wait_for
 def browser() -> Iterator[Browser]:
     """Each test file has its own browser, because its event loop runs in this thread, where other tests start their own."""
     require("chromium")
-    arguments = ["--no-sandbox"] if os.getuid() == 0 else []  # root cannot use the sandbox. Only this page is opened
-    with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=find_program("chromium"), args=arguments)
+    with running_browser() as started:
         yield started
-        started.close()
 
 
 @pytest.fixture

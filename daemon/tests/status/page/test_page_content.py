@@ -58,7 +58,6 @@ def test_page_updates_after_a_lost_master_and_a_promotion(fleet: FleetFactory, o
     m1, m2, s1 = ready.servers
     view, phone = open_page(at(s1)), open_page(at(s1), **PHONE, color_scheme="dark")
     view.expect_title_prefix("\u2714 attached")
-    view.save_screenshot("healthy")
 
     m1.stop(signal.SIGKILL)
     view.expect_text("#word", "\u2716 DETACHED")
@@ -71,8 +70,6 @@ def test_page_updates_after_a_lost_master_and_a_promotion(fleet: FleetFactory, o
     assert "this server does not reach it: m1 (127.0.0.1:" in view.row("m1")
     phone.expect_text("#word", "DETACHED")
     assert not phone.scrolls_sideways
-    view.save_screenshot("detached")
-    phone.save_screenshot("detached-phone")
 
     assert m2.ok("POST", "/v1/master/activate", {"expected_epoch": 1})["epoch"] == 2
     view.expect_text("#word", "ATTACHED")
@@ -80,7 +77,6 @@ def test_page_updates_after_a_lost_master_and_a_promotion(fleet: FleetFactory, o
     view.expect_text("#concerns", "m1 is behind: it last reported epoch 1, and this is epoch 2")
     expect(view.page.locator("#servers tbody tr").nth(1)).to_contain_text("attached")
     assert not view.page.is_visible("#commands")
-    view.save_screenshot("promoted")
 
 
 def test_page_shows_that_takeovers_are_paused(fleet: FleetFactory, open_page: OpenPage) -> None:
@@ -158,6 +154,17 @@ def test_page_fits_every_screen_width(healthy: Fleet, open_page: OpenPage, width
     shown = view.page.locator("#servers tbody td").nth(1)
     before = shown.evaluate("cell => getComputedStyle(cell, '::before').content")
     assert (before != "none") == (width < 800)
+
+
+def test_page_breaks_lines_only_between_words(fleet: FleetFactory, open_page: OpenPage) -> None:
+    """A long name in the audit log must neither squeeze the other columns nor widen the page."""
+    m1 = fleet("m1")["m1"]
+    m1.ok("PUT", f"/v1/applications/{'a1' * 64}", {"fields": [{"name": "pin"}]})
+    view = open_page(at(m1))
+    view.expect_text("#acts td", "a1a1")
+    for width in (320, 360, 801, 960, 1280):
+        view.page.set_viewport_size({"width": width, "height": 740})
+        assert (view.broken_words, view.scrolls_sideways) == ([], False), width
 
 
 def test_light_and_dark_schemes_have_enough_contrast(healthy: Fleet, open_page: OpenPage) -> None:
