@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 import subprocess
 from fnmatch import filter as matching
@@ -17,7 +18,8 @@ DEVELOPER_PAGES = ["CONTRIBUTING.md", *matching(PAGES, "docs/internals/*")]
 # Other paths, such as `pki/ca.pem`, are files on a user's machine.
 SOURCE_PATH = re.compile(r"[\w*/.-]+\.(?:py|j2)|(?:daemon|docs|meta|molecule|playbooks|plugins|roles|scripts|tests)/[\w*/.-]+")
 PLACEHOLDER = re.compile(r"\b[A-Z]{3,}\b(?<!README)")
-CLASS_NAME = re.compile(r"((?:[A-Z][a-z]+)+)(?:\.(\w+))?(?:\(.*\))?")
+CLASS_NAME = re.compile(r"(?:[A-Z][a-z]+)+(?:\.\w+)?(?:\(.*\))?")
+HTTP_HEADERS = {"Host", "Upgrade"}
 
 
 def read(file: str) -> str:
@@ -35,10 +37,20 @@ def find_files(path: str) -> list[str]:
     return [file for pattern in (path, f"*/{path}", f"{path}/*", f"*/{path}/*") for file in matching(FILES, pattern)]
 
 
+def members(definition: ast.ClassDef) -> set[str]:
+    """The methods, the declared fields, and the attributes of `self`."""
+    methods = {node.name for node in definition.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
+    fields = {ast.unparse(node.target) for node in definition.body if isinstance(node, ast.AnnAssign)}
+    attributes = {node.attr for node in ast.walk(definition) if isinstance(node, ast.Attribute) and ast.unparse(node.value) == "self"}
+    return methods | fields | attributes
+
+
 @cache
-def words_in_source() -> frozenset[str]:
-    sources = [file for file in matching(FILES, "*.py") if PROJECT / file != Path(__file__)]
-    return frozenset(word for file in sources for word in re.findall(r"\w+", read(file)))
+def defined_names() -> frozenset[str]:
+    """`Class` and `Class.member` for each class of the product, and of the fakes that CONTRIBUTING.md names."""
+    sources = [file for pattern in ("daemon/src/*.py", "plugins/*.py", "tests/unit/support/*.py") for file in matching(FILES, pattern)]
+    classes = [node for file in sources for node in ast.parse(read(file)).body if isinstance(node, ast.ClassDef)]
+    return frozenset(name for each in classes for name in (each.name, *(f"{each.name}.{member}" for member in members(each))))
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -56,8 +68,15 @@ def test_tests_in_the_pages_exist() -> None:
 
 @pytest.mark.parametrize("page", DEVELOPER_PAGES)
 def test_classes_in_a_developer_page_exist(page: str) -> None:
-    matches = [match for span in code_spans(page) if (match := CLASS_NAME.fullmatch(span))]
-    assert [match[0] for match in matches if not set(filter(None, match.groups())) <= words_in_source()] == []
+    names = {span.partition("(")[0] for span in code_spans(page) if CLASS_NAME.fullmatch(span)}
+    assert names - HTTP_HEADERS - defined_names() == set()
+
+
+def test_parts_of_the_node_in_the_architecture_are_those_that_it_creates() -> None:
+    """It is not enough that a class exists, because another package may have one with the same name."""
+    table = read("docs/internals/architecture.md").partition("| Part |")[2].partition("\n\n")[0]
+    parts = set(re.findall(r"`([A-Z]\w+)`", table))
+    assert parts == set(re.findall(r"self\.\w+ = ([A-Z]\w+)\(", read("daemon/src/ssod/node/state.py")))
 
 
 def test_pages_in_messages_and_comments_exist() -> None:
