@@ -72,7 +72,7 @@ def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_p
     assert "1234" not in (programs / "arguments").read_text().replace(str(tmp_path), "")
     assert (programs / "arguments").read_text().split()[1] == "--name=sealing-pin"
     assert stat.S_IMODE(output.stat().st_mode) == 0o600
-    assert "holds this PIN already" in ssoctl(*asked).out
+    assert ssoctl(*asked).out.endswith(" holds this PIN already: unchanged\n")
     given.write_text("5678\n")
     assert "would be made" in ssoctl(*asked, "--check").out
     assert "is made" in ssoctl(*asked).out

@@ -69,12 +69,15 @@ def pin(
     with_key: KeySourceOption = SystemdCredsKeySource.AUTO,
     check: Annotated[bool, typer.Option("--check", help="Only report what would be done.")] = False,
 ) -> None:
-    """Encrypt the PIN of a PKCS#11 token so that only this host can decrypt it, unless that is done already. Needs root."""
+    """Encrypt the PIN of a PKCS#11 token so that only this host can decrypt it, unless that is done already. Needs root.
+
+    If it is done already, the last word of the output is `unchanged`.
+    """
     program = _find_systemd_creds()
     pin_bytes = read_single_line_file(pin_file, "the file with the PIN").encode()
     check_output_path(output)
     if output.exists() and _decrypt_pin_credential(program, output) == pin_bytes:
-        echo(f"{output} holds this PIN already")
+        echo(f"{output} holds this PIN already: unchanged")
         return
     if check:
         echo(f"{output} would be made with this PIN")
