@@ -4,7 +4,11 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Every reason why the role cluster refuses a cluster, in the order in which the role checks."""
+"""Why the role cluster refuses a cluster, in the order in which the role checks.
+
+The role also refuses fence parameters that could power off the wrong member (`fence_errors`), and a distribution without a cluster stack
+(_preflight/platforms.py). Its tasks refuse a fence agent that no package has, and a quorum device that does not vote.
+"""
 
 from __future__ import annotations
 

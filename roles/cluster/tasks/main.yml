@@ -1,6 +1,8 @@
 ---
-# plugins/plugin_utils/_cluster/refusals.py has the reasons for each refusal below.
-- name: Refuse groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
+# Corosync, Pacemaker and fencing. The roles cluster_master and database_cluster add the resources, and refuse what cannot work for these.
+# Before this role, site.yml refuses groups that do not fit sso_topology (plugins/plugin_utils/_preflight/environment.py).
+# The names below say what this role refuses, and plugins/plugin_utils/_cluster/refusals.py has the details.
+- name: Refuse a distribution, groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
   ansible.builtin.import_tasks: preflight.yml
 
 - name: Install Corosync, Pacemaker and the fence agents, and refuse an agent that no package has

@@ -1,9 +1,11 @@
 ---
-# A host gets a new certificate if it has none, or if its certificate
+# In a run of site.yml or renew_certificates.yml, a host gets a new certificate if it has none, or if its certificate
 #   * is not from the CA that issues now, is not for the host's key, or has other names or purposes than those below
-#   * ends before its CA, unless sso_certificate_days is set. By default, a certificate lasts as long as its CA
-#   * with sso_certificate_days: ends within sso_certificate_renew_days, or lasts longer than sso_certificate_days
-# certificate_needs_renewal in plugins/plugin_utils/_pki/ca.py decides.
+#   * ends after its CA
+#   * without sso_certificate_days: ends before its CA
+#   * with it: lasts longer than that, or ends within sso_certificate_renew_days and before its CA
+# certificate_needs_renewal in plugins/plugin_utils/_pki/ca.py decides. If the CA's key is lost, the host keeps its certificate.
+# rotate_ca.yml renews the CA itself, and issue_certificate.yml the certificate of a program.
 #
 # Without a signing request, this task only checks, and issues nothing.
 - name: Issue on the control node the certificates that are new, changed or about to expire

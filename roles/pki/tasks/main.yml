@@ -16,7 +16,7 @@
 - name: Give this host a certificate of the environment's CA, or your own
   vars:
     _sso_contents:
-      - files                # if sso_certificate_source is `files`. Only this step runs then
+      - files                # only this step, if sso_certificate_source is `files`. If the files are on the host, a timer installs renewed ones
       - renewal_remove       # if the host still has the timer that installs your own certificates
       - replace_refused_key  # if sso_certificate_refused_keys is set
       - certificate          # if the check above has found something to renew (issue.yml), or the key has other permissions

@@ -30,7 +30,7 @@
           - version/refuse_migration  # in add_server.yml
           - version/switch            # if ssod is stopped, and another version is the current one
           - run/start                 # if ssod is stopped or disabled
-          - run/restart               # if ssod runs with another version, configuration or certificate than the host has now
+          - run/restart               # if ssod runs with another version or configuration. A new certificate only needs a reload
           - enrol/find_signer         # if this server has no keyring
           - enrol/elsewhere           # if this server has no keyring, and another one has
           - enrol/here                # if the enrolment differs, or anything above has changed

@@ -6,6 +6,9 @@
 # It is RELOADED if only its certificate, its CA, or `check_rights` in ssod.toml has changed. plugins/plugin_utils/_server/restart.py decides.
 #
 # Standbys restart first and the master last, one at a time. The run ends if a server does not come back, or would lose its only keyring.
+#
+# Elsewhere: a restore of the database restarts ssod (use_restored_database.yml). systemd restarts it after a crash, or if its watchdog is
+# silent (templates/ssod.service.j2). In a cluster, Pacemaker kills an ssod that does not answer.
 - name: Check whether ssod runs with the installed version and configuration
   ansible.builtin.import_tasks: state/read.yml
 
