@@ -255,7 +255,7 @@ argument_specs:
         default: true
       sso_snapshot_places:
         description:
-          - More places for snapshots. A place is an absolute directory on the master and the standbys, or C(REMOTE:PATH) with a remote of
+          - More places for snapshots. A place is an absolute directory on whichever server is the master, or C(REMOTE:PATH) with a remote of
             O(sso_snapshot_rclone_config).
           - An entry can also be a dictionary with C(path), and with C(keep_last) and C(keep_daily) for this place. Give it C(delete) with
             the value V(false) if the place forbids deleting.
