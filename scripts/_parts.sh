@@ -28,7 +28,8 @@ _install_ssod() { uv pip install -q --python "$VENV/bin/python" --no-deps -e dae
 # part NAME: run it.
 part() {
   case $1 in
-    quick-*) _pytest "$1" -m "not slow" ;;
+    quick-*) _pytest "$1" -m "not slow" --ignore tests/processes ;;
+    processes) _pytest processes-daemon -m "not slow" tests/processes ;;
     slow-*) _pytest "$1" -m slow ;;
     unit-*) _pytest "$1" ;;
     python-*) _python "${1#python-}" ;;

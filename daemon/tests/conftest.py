@@ -5,6 +5,7 @@ This file imports helpers only when a test needs them, so that a test of a decis
 
 from __future__ import annotations
 
+import gc
 import os
 import signal
 import sys
@@ -40,6 +41,9 @@ settings.load_profile("busy")
 
 def pytest_collection_finish() -> None:
     """Let the tests fork their servers. servers.py does not do that, because the benchmarks measure ordinary processes."""
+    # Otherwise the garbage collector walks through all modules and collected tests again and again.
+    gc.freeze()
+    gc.set_threshold(20_000)
     if "servers" in sys.modules:
         import forked
         from servers import Server

@@ -193,7 +193,7 @@ class Model:
         self.use()
 
 
-@pytest.mark.parametrize("seed", range(SEEDS))
+@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(each, marks=pytest.mark.slow) for each in range(2, SEEDS))])
 def test_ciphertext_stays_readable_until_its_secret_is_pruned(run: Run, seed: int) -> None:
     async def scenario(world: World) -> None:
         model = Model(world, seed)

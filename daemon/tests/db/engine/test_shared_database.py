@@ -212,7 +212,8 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
 
 
 def test_recovery_moves_the_only_environment_to_public(shared: SharedDatabase) -> None:
-    move = yaml.safe_load((Path(__file__).parents[4] / "roles/recovery/vars/engines/postgresql.yml").read_text())["_sso_move_to_public"]
+    variables = Path(__file__).parents[4] / "roles/recovery/vars/engines/postgresql.yml"
+    move = yaml.safe_load(variables.read_text())["_sso_move_to_public"]
     migrate(shared.url("production"))
     shared.execute(move)
     shared.execute(move)
