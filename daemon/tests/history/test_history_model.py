@@ -178,7 +178,7 @@ class Model:
             assert (await host.history.get_config_version(OWNER, "store", name, version, reveal=True)).properties == values
 
 
-@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (3, 4))])
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3, 4))])
 def test_history_behaves_like_the_model(on_servers: Callable[[Scenario], None], seed: int) -> None:
     async def scenario(master: Host, other: Host) -> None:
         await define(master, "store", history={"versions": KEPT_VERSIONS})

@@ -109,7 +109,7 @@ class Model:
                         self.offline_answers += host.policy.is_copied
 
 
-@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(each, marks=pytest.mark.slow) for each in range(3, 7))])
+@pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.slow) for each in range(2, 7))])
 def test_no_server_forgets_a_withdrawal_or_goes_back_to_an_older_value(on_site: OnSite, seed: int) -> None:
     async def scenario(site: Site) -> None:
         await define(site["m1"], "store", users=USERS)
