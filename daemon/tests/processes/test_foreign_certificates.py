@@ -155,6 +155,7 @@ def test_a_master_with_a_foreign_certificate_says_so(env: Environment) -> None:
         wait_for(lambda: "others refuse its certificate" in str(m1.ok("GET", "/v1/master/fitness")), "m1 reports its certificate")
     finally:
         env.use(m1, own)
+        env.use(env["s1"], env["s1"].files)  # s1 may have connected meanwhile, and that connection has the foreign certificate
 
 
 @pytest.mark.parametrize(("renewed", "other"), [("m1", "s1"), ("s1", "m1")])
