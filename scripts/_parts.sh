@@ -8,6 +8,9 @@ OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 
+# The daemon's tests that start, kill and restore many real servers.
+PROCESS_TESTS=(tests/processes tests/released/test_released_data.py tests/security/test_edited_{environment,rows}.py)
+
 # install_packages STEP...: install the Debian packages that these steps need.
 install_packages() {
   packages "${QUICK_PACKAGES[@]}"
@@ -28,8 +31,8 @@ _install_ssod() { uv pip install -q --python "$VENV/bin/python" --no-deps -e dae
 # part NAME: run it.
 part() {
   case $1 in
-    quick-*) _pytest "$1" -m "not slow" --ignore tests/processes ;;
-    processes) _pytest processes-daemon -m "not slow" tests/processes ;;
+    quick-*) _pytest "$1" -m "not slow" "${PROCESS_TESTS[@]/#/--ignore=}" ;;
+    processes) _pytest processes-daemon -m "not slow" "${PROCESS_TESTS[@]}" ;;
     slow-*) _pytest "$1" -m slow ;;
     unit-*) _pytest "$1" ;;
     python-*) _python "${1#python-}" ;;
