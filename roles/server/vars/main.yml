@@ -10,7 +10,7 @@ _sso_config: /etc/ssod/ssod.toml
 _sso_state: /var/lib/ssod
 _sso_unit: /etc/systemd/system/ssod.service
 _sso_logrotate: /etc/logrotate.d/ssod
-_sso_server_keys_file: /etc/ssod/tls/server-keys
+_sso_server_keys_file: "{{ _sso_etc }}/tls/server-keys"
 _sso_selinux_module: "{{ lookup('ansible.builtin.file', 'holdfast.cil') }}"
 
 # A change of these files needs a restart of ssod. Each version has its own.
