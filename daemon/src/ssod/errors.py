@@ -5,6 +5,7 @@ SsodError
 │   ├── StaleEpoch                  another master has been activated
 │   ├── StaleMasterSecret           the master secret has changed meanwhile
 │   ├── VersionConflict             somebody else wrote first
+│   ├── ConfigDeleted               nothing is generated for it
 │   ├── MasterSecretExists / NoMasterSecret
 │   ├── NotMaster, SnapshotsOff
 │   ├── ActivationRefused           lists every failed condition
@@ -91,6 +92,10 @@ class StaleMasterSecret(Refused):
 
 class VersionConflict(Refused):
     problem, title = "version-conflict", "somebody else wrote first"
+
+
+class ConfigDeleted(Refused):
+    problem, title = "config-deleted", "the history still has the deleted configuration"
 
 
 class MasterSecretExists(Refused):

@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from ssod.core import limits
+from ssod.core.generation import GenerationRule
 from ssod.core.history import HistoryDays, HistoryVersions
 from ssod.core.local_copy import NewerRowsChoice
 from ssod.core.validation_messages import PORT_PATTERN
@@ -94,12 +95,15 @@ class SsoBody(RequestBody):
 
 
 class ConfigBody(RequestBody):
-    """Instead of `properties`, the body can have `ciphertexts` from an export. With `merge`, the other fields keep their values."""
+    """Instead of `properties`, the body can have `ciphertexts` from an export. With `merge`, or with neither of them, the other
+    fields keep their values. A field in `generate` keeps its value, and gets a random one if it has none.
+    """
 
     properties: dict[str, FieldValue] | None = None
     ciphertexts: dict[str, str] | None = None
     if_version: int | None = None
     merge: bool = False
+    generate: Annotated[dict[str, GenerationRule], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = {}
 
 
 VersionNumber = Annotated[int, msgspec.Meta(ge=1, le=limits.MAX_VERSION_NUMBER)]

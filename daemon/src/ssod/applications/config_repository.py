@@ -13,9 +13,9 @@ from ssod.db.bulk import encode_pairs
 from ssod.db.clock import as_utc
 from ssod.db.database import Database, Repository
 from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
-from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, write_entries
-from ssod.db.history import EntryKey
-from ssod.db.records import ConfigRecord, ConfigSummary
+from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, refuse_to_generate_if_deleted, write_entries
+from ssod.db.history import EntryKey, read_newest_versions
+from ssod.db.records import Application, ConfigRecord, ConfigSummary
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
 from ssod.errors import NotFound
 
@@ -93,6 +93,12 @@ class ConfigRepository(Repository):
             return OpenedConfig(config_from_row(*stored), plaintexts)
 
         return [open_config(found[key]) if key in found else None for key in keys]
+
+    def refuse_to_generate_if_deleted(self, application: Application, name: str) -> None:
+        """What `put_configs` would check. Raises ConfigDeleted."""
+        key = application.name, name
+        with self._database.read_only_connection() as connection:
+            refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
 
     def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:
         """Store all of them, or none. Raises the errors of `write_entries`."""

@@ -26,6 +26,7 @@ from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import ConfigSummary
 from ssod.errors import (
     ApplicationNotFound,
+    ConfigDeleted,
     ConfigNotFound,
     InvalidValue,
 )
@@ -101,17 +102,17 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         "Replace a configuration",
         "change configuration",
         query=(DRY_RUN_PARAMETER,),
-        problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
+        problems=(*APPLICATION_ERRORS, *WRITE_ERRORS, ConfigDeleted),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def put_config(self, request: Request, body: ConfigBody) -> schemas.ConfigWritten:
         application, name = request.path
         values = ciphertexts_from_body(request, body.ciphertexts, "properties", body.properties) or body.properties
-        if values is None:
-            raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them")
-        options = WriteOptions(body.if_version, merge=body.merge)
+        if values is None and not body.generate:
+            raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them, or generate")
+        options = WriteOptions(body.if_version, merge=body.merge or values is None, generate=body.generate)
         version, changes, *_ = await self._writer.put(
-            request.call, application, name, values, options, dry_run=request.query_flag("dry_run")
+            request.call, application, name, values or {}, options, dry_run=request.query_flag("dry_run")
         )
         field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)
         return schemas.ConfigWritten(version=version, changes=field_changes)

@@ -12,6 +12,7 @@ from ssod.common.batcher import MAX_BATCH_ITEMS, Batcher
 from ssod.common.ports import Call
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.core.generation import generate_value
 from ssod.core.history import Changes
 from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId, rejected_row_error
@@ -20,6 +21,7 @@ from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry
 from ssod.db.records import ConfigRecord
 from ssod.db.signing.tables import Plaintexts
+from ssod.errors import InvalidValue
 from ssod.node.context import ServiceBase, ServiceContext
 
 
@@ -50,12 +52,15 @@ class ConfigWriter(ServiceBase):
         subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
         if isinstance(values, Ciphertexts):
             values = values.decrypt(self._node.keyring_for_decryption(), place)
-        require_declared_fields(application, values)
+        require_declared_fields(application, [*values, *options.generate])
+        values = values | self._generate(values, options)
         before, plaintexts = await self._find_stored(application.name, name, options)
         version = before.version if before else 0
         if before is not None or not options.is_cas:  # only the transaction looks for a deleted version
             require_expected_version(f"configuration {subject}", version, options.if_version)
         changes = self._compare(permit, before, plaintexts, values, options)
+        if dry_run and before is None and options.generate:
+            await self._executor(self._repository.refuse_to_generate_if_deleted, application, name)
         if dry_run or (before is not None and before.rejected is None and not changes and not options.is_cas):
             return WrittenEntry(version, changes, before.updated_at if before else self._node.utc_now())
 
@@ -74,8 +79,17 @@ class ConfigWriter(ServiceBase):
             return await (self._write(entry) if is_small else self._write.run_alone(entry))
 
         written = await self._encryption.write_with_current_keyring(write)
-        permit.audit_new_version(subject, written.version, written.changes.names)
+        if written.changes or not options.generate:
+            permit.audit_new_version(subject, written.version, written.changes.names)
         return written
+
+    def _generate(self, values: dict[str, str], options: WriteOptions) -> dict[str, str]:
+        """A value for every field to generate. Only the transaction knows which of them have none."""
+        if both := sorted(values.keys() & options.generate.keys()):
+            raise InvalidValue(
+                f"these fields have a value, and are also to be generated: {', '.join(both)}", next_step="choose one"
+            )
+        return {field: generate_value(field, rule, self._random) for field, rule in options.generate.items()}
 
     def _compare(
         self, permit: Permit, before: ConfigRecord | None, known: Plaintexts, values: dict[str, str], options: WriteOptions
@@ -85,6 +99,9 @@ class ConfigWriter(ServiceBase):
         keyring = self._node.keyring_for_decryption()
         permit.audit("compare configuration", f"{before.application}/{before.name}", format_envelope_key_ids(before.envelopes))
         stored = {f: each for f, each in before.envelopes.items() if not options.merge or f in values or f in options.remove}
+        if filled := stored.keys() & options.generate.keys():
+            stored = {field: each for field, each in stored.items() if field not in filled}
+            values = {field: each for field, each in values.items() if field not in filled}
         return diff_encrypted_fields(keyring, partial(config_place, before.application, before.name), stored, values, known)
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool, version: int = 0) -> int:
@@ -105,6 +122,6 @@ class ConfigWriter(ServiceBase):
         stored = await self._find((application, name))
         if stored is None and options.must_exist:
             raise config_not_found_error(application, name)
-        if stored is not None and stored.record.rejected is not None and options.merge:
+        if stored is not None and stored.record.rejected is not None and (options.merge or options.generate):
             raise rejected_row_error(RowId("config", (application, name)), stored.record.rejected)
         return stored or (None, {})

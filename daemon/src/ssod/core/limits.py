@@ -65,6 +65,8 @@ MAX_BATCH_ENTRIES: Final = _register_api_limit(
     1000, "entries", "the values or mappings in a batch, or the entries of one kind in an import"
 )
 MAX_FIELD_VALUE_LENGTH: Final = _register_api_limit(1 << 20, "characters", "a value in a configuration or in credentials")
+MIN_GENERATED_LENGTH: Final = 4
+MAX_GENERATED_LENGTH: Final = _register_api_limit(1024, "characters", "the `length` of a generated value", "422 invalid-value")
 MAX_APPLICATION_FIELDS: Final = _register_api_limit(1000, "entries", "the fields of an application")
 MAX_APPLICATION_MEMBERS: Final = _register_api_limit(
     5000,

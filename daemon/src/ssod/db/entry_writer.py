@@ -4,24 +4,27 @@ However many entries there are, it reads with one statement and writes with anot
 """
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
+from types import MappingProxyType
 from typing import NamedTuple
 
 from sqlalchemy import func, select
 
+from ssod.core.generation import GenerationRule
 from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change
+from ssod.db.clock import as_utc
 from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
 from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
 from ssod.db.write_basis import WriteBasis, read_write_basis
-from ssod.errors import InvalidValue, StaleMasterSecret, VersionConflict
+from ssod.errors import ConfigDeleted, InvalidValue, StaleMasterSecret, VersionConflict
 
 
 class WriteOptions(NamedTuple):
@@ -29,6 +32,7 @@ class WriteOptions(NamedTuple):
     deleted version counts, and equal values make a new version too.
 
     With `merge`, the other fields keep their values, except for those in `remove`. `restored` is the old version that comes back.
+    A field in `generate` gets its new value only if it has none.
     """
 
     if_version: int | None = None
@@ -38,6 +42,7 @@ class WriteOptions(NamedTuple):
     must_exist: bool = False
     restored: int | None = None
     is_undelete: bool = False
+    generate: Mapping[str, GenerationRule] = MappingProxyType({})
 
 
 class WriteContext(NamedTuple):
@@ -82,7 +87,8 @@ def write_entries(
     """Store a new version of each entry. The transaction must have locked the environment.
 
     Raises StaleMasterSecret unless the new values are encrypted with the current secret (promise 6). Also raises
-    ApplicationNotFound, VersionConflict, the NotFound of the kind, and InvalidValue if an application cannot have an entry.
+    ApplicationNotFound, VersionConflict, ConfigDeleted, the NotFound of the kind, and InvalidValue if an application cannot have an
+    entry.
     """
     if not writes:
         return []
@@ -94,6 +100,9 @@ def write_entries(
     live = applications.read_live(connection, basis.applications)
     _require_fit(kind, writes, live)
     _require_expected_versions(connection, kind, writes, live, basis)
+    for each in writes:
+        if each.options.generate and (key := (each.application, each.name)) not in basis.entries:
+            refuse_to_generate_if_deleted(connection, live[each.application], each.name, basis.newest[key])
     history = HistoryWriter(connection, writes[0].context.author, basis.next_history_time, batch_size=len(writes))
     written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
     history.rows.send(connection)
@@ -108,10 +117,12 @@ def _add_write(
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
     old = open_entry(signer, kind, application, stored, write.plaintexts) if stored else OpenedEntry({}, None, False)
     kept: dict[str, bytes] = {}
-    if stored is not None and options.merge:
+    if stored is not None and (options.merge or options.generate):
         if old.is_rejected:
             signer.require(table, stored.row, stored.envelopes)
-        wanted = {each.name for each in application.fields}.difference(options.remove, write.envelopes)
+        if filled := stored.envelopes.keys() & options.generate.keys():
+            write = replace(write, envelopes={name: each for name, each in write.envelopes.items() if name not in filled})
+        wanted = {each.name for each in application.fields}.difference(options.remove, write.envelopes) if options.merge else filled
         kept = {name: each for name, each in stored.envelopes.items() if name in wanted}
 
     key = dict(zip(table.key_columns, (write.application, write.name), strict=True))
@@ -125,6 +136,8 @@ def _add_write(
         )
         changes = diff_fields(before, after)
         attributes = [name for name in table.signed_columns if stored.row[name] != write.attributes.get(name)]
+        if options.generate and not changes and not attributes:  # a parallel request has generated the values
+            return WrittenEntry(stored.version, changes, as_utc(stored.row["updated_at"]))
 
     current = stored.version if stored else 0
     change = EntryChange(
@@ -197,12 +210,29 @@ def _require_expected_versions(
 
 def _deleted_version(connection: SigningConnection, application: Application, write: EntryWrite, newest: NewestVersions) -> int:
     """The version that OpenBao's clients see of a deleted configuration. They see none of another application with this name."""
-    periods = read_periods(connection, application.name).since(application.created_at)
-    entry = select(func.max(t.history.c.version)).filter_by(application=application.name, kind="config", name=write.name)
-    own = connection.scalar(entry.where(is_in_periods(periods))) or 0
+    own = _newest_own_version(connection, application, write.name)
     if write.options.if_version:
         return own if own == write.options.if_version else newest.recorded
     return own if newest.kept and own == newest.recorded else 0
+
+
+def _newest_own_version(connection: SigningConnection, application: Application, name: str) -> int:
+    periods = read_periods(connection, application.name).since(application.created_at)
+    entry = select(func.max(t.history.c.version)).filter_by(application=application.name, kind="config", name=name)
+    return connection.scalar(entry.where(is_in_periods(periods))) or 0
+
+
+def refuse_to_generate_if_deleted(
+    connection: SigningConnection, application: Application, name: str, newest: NewestVersions
+) -> None:
+    """For a configuration that does not exist. If `undelete` can bring it back, a target probably still expects its password."""
+    if newest.kept and newest.kept == newest.recorded == _newest_own_version(connection, application, name):
+        entry = f"{application.name} {name}"
+        raise ConfigDeleted(
+            f"configuration {application.name}/{name} is deleted, and a generated value would differ from the one that is in use",
+            next_step=f"bring it back with `ssoctl config undelete {entry}`. For new values, first run"
+            f" `ssoctl config destroy {entry} --version {newest.kept}`",
+        )
 
 
 def delete_entries(
