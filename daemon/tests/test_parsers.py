@@ -42,6 +42,7 @@ from ssod.audit.writer import AuditWriter
 from ssod.cli.common.durations import parse_past_time
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.json_input import read_json_object
+from ssod.cli.data.dotenv_input import read_dotenv
 from ssod.cli.formats.csv_reader import InputLineError, read_csv_mappings
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.import_batches import split_import_batches
@@ -392,6 +393,7 @@ PARSERS = [
     Parser("mappings in YAML", mapping_parser(MappingFileFormat.YAML), mutated(YAML), InputLineError),
     Parser("mappings in CSV", mapping_parser(MappingFileFormat.CSV), mutated(CSV), InputLineError),
     Parser("object of a file", file_parser(lambda path: read_json_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
+    Parser(".env file", file_parser(read_dotenv), mutated(b"export A=1 # x\nB='b'\nC=\"c\\n\"\n"), CliError),
     Parser(
         "client, configuration",
         response_parser(get_config("app", "in", reveal=True), 200),

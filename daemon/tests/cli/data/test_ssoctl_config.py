@@ -348,3 +348,55 @@ def test_account_with_a_single_backslash_is_refused_before_it_is_sent(config_sso
     result = ssoctl("config", "put", "billing", "db", "-", stdin=rb'{"host": "h", "user": "CORP\bob"}')
     assert (result.code, "in user; nothing was changed" in result.err, config_ssod.requests) == (2, True, [])
     assert r"write \\ for a backslash" in result.err
+
+
+def test_generate_sends_a_rule_and_says_which_fields_keep_their_value(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    config_ssod.answers[f"PUT {PATH}"] = {"version": 4, "changes": {"added": ["pin"], "changed": [], "removed": []}}
+    result = ssoctl("config", "put", "billing", "db", "--generate", "password", "--generate", "pin", "--length", "6")
+    assert config_ssod.requests[-1].body == {
+        "properties": {},
+        "merge": True,
+        "generate": {"password": {"length": 6}, "pin": {"length": 6}},
+    }
+    assert result.out.splitlines()[1:] == ["  added: pin", "  not generated, because they have a value: password"]
+    assert "need --generate" in ssoctl("config", "put", "billing", "db", "--set", "host=h", "--characters", "hex").err
+
+
+DOTENV = (
+    "# a comment\nexport USER=billing # the account\n\nPASSWORD='a$b ${USER} \\n'\nURL=\"x://${USER}\"\nEMPTY=\nHASH=a#b\n"
+    'PEM="one\ntwo\\nthree"\n'
+)
+
+
+@pytest.mark.parametrize(("encoding", "line_end"), [("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n")])
+def test_dotenv_file_is_stored_without_expansion(config_ssod: FakeSsod, ssoctl: Ssoctl, encoding: str, line_end: str) -> None:
+    ssoctl("config", "put", "billing", "db", "--format", "dotenv", "-", stdin=DOTENV.replace("\n", line_end).encode(encoding))
+    assert config_ssod.requests[-1].body["properties"] == {
+        "USER": "billing",
+        "PASSWORD": "a$b ${USER} \\n",
+        "URL": "x://${USER}",
+        "EMPTY": "",
+        "HASH": "a#b",
+        "PEM": "one\ntwo\nthree",
+    }
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        (f"A=1\n\n\n{CANARY}\n", "line 4 is not NAME=VALUE"),
+        (f"A='{CANARY}\n", "line 1 is not NAME=VALUE"),
+        (f"A={CANARY}\nA=2\n", "line 2 sets A a second time"),
+        (f"A={CANARY} #1\n", "line 1 has a # that begins a comment"),
+        (f'A="{CANARY}\\bc"\n', "control character in A"),
+        ("# nothing\n", "has no values"),
+    ],
+)
+def test_doubtful_dotenv_file_is_refused_without_quoting_it(config_ssod: FakeSsod, ssoctl: Ssoctl, text: str, reason: str) -> None:
+    result = ssoctl("config", "put", "billing", "db", "--format", "dotenv", "-", stdin=text.encode())
+    assert (result.code, reason in result.err, CANARY in result.err, config_ssod.requests) == (2, True, False, [])
+
+
+def test_dotenv_file_without_its_format_gets_a_hint(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+    (tmp_path / ".env").write_text("A=1\n")
+    assert "add --format dotenv" in ssoctl("config", "put", "billing", "db", str(tmp_path / ".env")).err

@@ -1,7 +1,7 @@
 """Reads one JSON object from a file or standard input. Errors never quote the input."""
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from ssod.cli.common.errors import UsageError
@@ -40,6 +40,12 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
         ) from None
     if not isinstance(document, dict):
         raise UsageError(f"{description} in {path} is not a JSON object", next_step='write {"name": "value", ...}')
+    check_text_values(document, path, description)
+    return document
+
+
+def check_text_values(document: Mapping[str, object], path: Path, description: str) -> None:
+    """Refuse values that were damaged on their way into the file, and warn of those that may be."""
     if names := [name for name, value in document.items() if isinstance(value, str) and has_lost_backslash(value)]:
         raise UsageError(
             f"{description} in {path} has a control character in {', '.join(names)}; nothing was changed",
@@ -51,7 +57,6 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
         raise UsageError(f"{description} in {path} seems to be corrupted; nothing was changed", conditions=damaged)
     if spaced := [name for name, value in document.items() if isinstance(value, str) and has_copy_paste_error(value)]:
         warn(f"{path}: these values include surrounding spaces, curly quotes or an invisible character: {', '.join(spaced)}")
-    return document
 
 
 def require_string_values(document: dict[str, object], description: str) -> dict[str, str]:

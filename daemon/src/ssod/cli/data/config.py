@@ -4,6 +4,7 @@ taken from the command line.
 
 import os
 import shlex
+from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
 
@@ -22,6 +23,7 @@ from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.field_values import read_file_value, read_piped_value
+from ssod.cli.data.generation import explaining_old_server, generation_rules
 from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Application, Config, Configs, ConfigWritten
@@ -30,6 +32,11 @@ from ssod.schemas.base import Deleted
 app = typer.Typer(no_args_is_help=True, help="Read and change the configurations of an application.")
 
 ConfigName = Annotated[str, typer.Argument(metavar="NAME")]
+
+
+class FileFormat(StrEnum):
+    JSON = "json"
+    DOTENV = "dotenv"
 
 
 @app.command("list")
@@ -75,6 +82,13 @@ def put(  # noqa: PLR0913  the parameters are the flags
     file: Annotated[
         Path | None, path_argument('All properties as JSON: {"field": "text", ...}; `-` for standard input.', metavar="[FILE]")
     ] = None,
+    file_format: Annotated[
+        FileFormat,
+        typer.Option(
+            "--format",
+            help="The format of FILE. dotenv has lines NAME=VALUE, in which nothing is expanded.",
+        ),
+    ] = FileFormat.JSON,
     assignments: Annotated[
         list[str] | None,
         typer.Option(
@@ -102,13 +116,35 @@ def put(  # noqa: PLR0913  the parameters are the flags
             "Can be repeated. The others keep their values, or get those in FILE.",
         ),
     ] = None,
+    generate: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--generate",
+            metavar="FIELD",
+            help="Let the server make a random value for this property, unless it has one. Can be repeated. The others keep their "
+            "values, or get those in FILE.",
+        ),
+    ] = None,
+    length: Annotated[
+        int | None,
+        typer.Option("--length", metavar="N", help="The length of a generated password, or the bytes of a key. By default 32."),
+    ] = None,
+    characters: Annotated[
+        str | None,
+        typer.Option(
+            "--characters",
+            metavar="SET",
+            help="For a generated password: alphanumeric (the default), letters, digits or printable. Name allowed symbols after a "
+            "plus sign, as in 'alphanumeric+-_!'. For a key: hex or base64.",
+        ),
+    ] = None,
     if_version: IfVersion = None,
     dry_run: DryRun = False,
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Replace a configuration with FILE, or change some of its fields with --set, --ask and --file. Fields that are not in FILE
-    are removed.
+    """Replace a configuration with FILE, or change some of its fields with --set, --ask, --file and --generate. Fields that
+    are not in FILE are removed.
     """
     client = get_session(context).client
     changed = _parse_field_assignments("--set", "FIELD=VALUE", assignments or [])
@@ -116,9 +152,11 @@ def put(  # noqa: PLR0913  the parameters are the flags
         field: Path(os.path.expanduser(path))
         for field, path in _parse_field_assignments("--file", "FIELD=PATH", files or []).items()
     }
-    if file is None and not changed and not paths and ask is None:
+    rules = generation_rules(generate or [], length, characters)
+    if file is None and not changed and not paths and ask is None and not rules:
         raise UsageError(
-            "nothing to put", next_step="name a FILE, `-` for standard input, --set FIELD=VALUE, --ask FIELD or --file FIELD=PATH"
+            "nothing to put",
+            next_step="name a FILE, `-` for standard input, --set FIELD=VALUE, --ask FIELD, --file FIELD=PATH or --generate FIELD",
         )
     _reject_conflicting_inputs(changed, ask, paths, file)
     if changed:
@@ -127,20 +165,27 @@ def put(  # noqa: PLR0913  the parameters are the flags
     if ask is not None:
         changed[ask] = prompt_without_echo(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
     body: dict[str, object] = (
-        {"properties": changed, "merge": True} if file is None else {"properties": _read_properties_file(file) | changed}
+        {"properties": changed, "merge": True}
+        if file is None
+        else {"properties": _read_properties_file(file, file_format) | changed}
     )
+    if rules:  # an older server refuses this member
+        body["generate"] = rules
     if if_version is not None:
         body["if_version"] = if_version
     path = _config_api_path(application, name)
-    if file is not None and not dry_run and not yes and is_output_on_terminal():
-        _confirm_field_removals(client, application, name, body)
-    response = client.send_change(
-        "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
-    )
+    with explaining_old_server():
+        if file is not None and not dry_run and not yes and is_output_on_terminal():
+            _confirm_field_removals(client, application, name, body)
+        response = client.send_change(
+            "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
+        )
     if as_json:
         print_indented_json(response.raw)
     else:
         _print_config_changes(application, name, response.document, dry_run=dry_run)
+        if kept := sorted(rules.keys() - set(response.document.changes.added)):
+            echo(f"  not generated, because they have a value: {', '.join(kept)}")
 
 
 @app.command()
@@ -225,8 +270,17 @@ def _reject_masked_in_arguments(client: SsodClient, application: str, name: str,
         )
 
 
-def _read_properties_file(file: Path) -> dict[str, str]:
-    document = read_json_object(file, "the configuration")
+def _read_properties_file(file: Path, file_format: FileFormat) -> dict[str, str]:
+    if file_format is FileFormat.DOTENV:
+        from ssod.cli.data.dotenv_input import read_dotenv  # other commands start faster without the library
+
+        return read_dotenv(file)
+    try:
+        document = read_json_object(file, "the configuration")
+    except UsageError as error:
+        if ".env" in file.name and file.exists():
+            error.next_step = "nothing was changed. For lines NAME=VALUE, add --format dotenv"
+        raise
     if isinstance(document.get("properties"), dict):
         raise UsageError(
             "the fields are inside `properties`, as `config get` shows them without the masked ones; nothing was changed",
