@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import re
+import socket
 import ssl
 import threading
 import uuid
@@ -33,6 +34,7 @@ from ssod.client import (
     Unreachable,
     VersionConflict,
     VersionNotFound,
+    WrittenConfig,
 )
 
 DOCUMENTATION = Path(__file__).parents[3] / "docs" / "guide" / "python-client.md"
@@ -302,6 +304,29 @@ def test_cancelled_request_leaves_no_answer_for_the_next_one(m1: Server) -> None
     asyncio.run(story())
 
 
+def test_client_writes_and_generates(client: Any) -> None:
+    name = uuid.uuid4().hex
+    assert client.put_config("billing", name, {"host": "h"}, generate=["password"], dry_run=True).added == ("host", "password")
+    assert client.put_config("billing", name, generate={"password": {"length": 6, "characters": "digits"}}).version == 1
+    assert client.put_config("billing", name, {"host": "h"}, generate=["password"], merge=True).added == ("host",)
+    assert re.fullmatch(r"\d{6}", client.get_config("billing", name).properties["password"])
+    with pytest.raises(VersionConflict):
+        client.put_config("billing", name, {}, if_version=1)
+    assert client.put_config("billing", name, {"host": "i"}, if_version=2) == WrittenConfig(3, (), ("host",), ("password",))
+
+
+def test_client_goes_on_to_the_server_that_answers_and_stays_there(make: ClientFactory, m1: Server, tmp_path: Path) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as frozen, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        servers = [frozen.getsockname(), closed.getsockname(), m1.address]
+        with make(servers=servers, tls=client_context(m1.ca, m1.authority.issue(tmp_path, "job"))) as client:
+            assert [client.get_config("billing", "prod").properties["host"] for _ in range(2)] == ["db1", "db1"]
+        frozen.setblocking(False)
+        frozen.accept()[0].close()
+        with pytest.raises(BlockingIOError):
+            frozen.accept()
+
+
 def test_the_examples_of_the_documentation_work(m1: Server) -> None:
     """The test runs every block of docs/guide/python-client.md in order, with this server's socket."""
     put(m1, "db1", CANARY)
@@ -329,4 +354,5 @@ def test_the_examples_of_the_documentation_work(m1: Server) -> None:
     put(m1, "db1", "mistyped")
     assert here["undo_last_change"]()[0].endswith(" current")
     assert m1.ok("GET", "/v1/applications/billing/config/prod?reveal=true")["properties"]["password"] == CANARY
+    assert len(m1.ok("GET", "/v1/applications/billing/config/test?reveal=true")["properties"]["password"]) == 32
     assert isinstance(here["ssl"].create_default_context(), ssl.SSLContext)

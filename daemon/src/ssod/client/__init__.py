@@ -6,7 +6,7 @@
 See docs/guide/python-client.md.
 """
 
-from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version, WrittenConfig
 from .asynchronous import AsyncClient
 from .blocking import Client
 from .errors import (
@@ -15,6 +15,7 @@ from .errors import (
     AuditUnavailable,
     BadRequest,
     CiphertextRejected,
+    ConfigDeleted,
     ConfigNotFound,
     DatabaseUnavailable,
     Detached,
@@ -53,6 +54,7 @@ __all__ = [
     "CiphertextRejected",
     "Client",
     "Config",
+    "ConfigDeleted",
     "ConfigNotFound",
     "Credentials",
     "DatabaseUnavailable",
@@ -85,4 +87,5 @@ __all__ = [
     "Version",
     "VersionConflict",
     "VersionNotFound",
+    "WrittenConfig",
 ]

@@ -23,6 +23,16 @@ class Config:
 
 
 @dataclass(frozen=True)
+class WrittenConfig:
+    """The version after a write, and the names of the fields that it has changed."""
+
+    version: int
+    added: tuple[str, ...]
+    changed: tuple[str, ...]
+    removed: tuple[str, ...]
+
+
+@dataclass(frozen=True)
 class Credentials:
     """The caller's account in an application. `external_id` is its name."""
 

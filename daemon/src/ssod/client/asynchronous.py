@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Mapping
 from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
 from . import exchange, history
-from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version, WrittenConfig
 from .blocking import DEFAULT_SOCKET, DEFAULT_TIMEOUT, RETRY_PAUSE
 from .errors import NotUnderstood, Unavailable, Unreachable, unreachable
-from .exchange import Request, Response, Watch
+from .exchange import Generate, Request, Response, Watch
 from .history import Kind
+from .servers import Address, Failover, list_addresses
 
 T = TypeVar("T")
 
@@ -30,12 +31,29 @@ class _Session:
 
     def __init__(self, client: AsyncClient) -> None:
         self._client = client
+        self._address: Address | None = next(iter(client.servers), None)
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
 
     async def send(self, request: Request[T], extra_timeout: float = 0.0) -> Response:
         """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable,
         NotUnderstood.
         """
+        failover, answer = Failover(self._client.servers, self._address, request), None
+        while answer is None:
+            outcome: Response | Unreachable
+            try:
+                outcome = await self._send_to_current(request, extra_timeout, failover.connect_timeout(self._client.timeout))
+            except Unreachable as error:
+                outcome = error
+            try:
+                answer = failover.handle(outcome)
+            finally:
+                if failover.address != self._address:
+                    self.close()
+                    self._address = failover.address
+        return answer
+
+    async def _send_to_current(self, request: Request[T], extra_timeout: float, connect_timeout: float) -> Response:
         time_limit = self._client.timeout + extra_timeout
         if request.repeatable and self._streams is not None:
             try:
@@ -44,10 +62,10 @@ class _Session:
                 pass  # ssod has closed the idle connection, so open a new one
         self.close()
         try:
-            async with asyncio.timeout(self._client.timeout):
-                self._streams = await self._client.connect()
+            async with asyncio.timeout(connect_timeout):
+                self._streams = await self._client.connect(self._address)
         except OSError as error:
-            raise unreachable(error, self._client.timeout, perhaps_done=False) from None
+            raise unreachable(error, connect_timeout, perhaps_done=False) from None
         try:
             return await self._exchange(request, time_limit)
         except _ConnectionClosed:
@@ -109,12 +127,12 @@ class AsyncClient:
         socket: str = DEFAULT_SOCKET,
         *,
         address: tuple[str, int] | None = None,
+        servers: Iterable[str | tuple[str, int]] | None = None,
         tls: ssl.SSLContext | None = None,
         server_name: str | None = None,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
-        if (address is None) != (tls is None):
-            raise ValueError("address and tls must be given together: ssod accepts only TLS over the network")
+        self.servers = list_addresses(address, servers, has_tls=tls is not None)
         self.socket = socket
         self.address = address
         self.tls = tls
@@ -133,10 +151,11 @@ class AsyncClient:
         async with self._lock:
             self._session.close()
 
-    async def connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        if self.address is None:
+    async def connect(self, address: Address | None = None) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        if not self.servers:
             return await asyncio.open_unix_connection(self.socket)
-        return await asyncio.open_connection(*self.address, ssl=self.tls, server_hostname=self.server_name)
+        host, port = address or self.servers[0]
+        return await asyncio.open_connection(host, port, ssl=self.tls, server_hostname=self.server_name or host)
 
     async def _call(self, request: Request[T]) -> T:
         async with self._lock:
@@ -145,6 +164,20 @@ class AsyncClient:
 
     async def get_config(self, application: str, name: str, *, reveal: bool = True, version: int | None = None) -> Config:
         return await self._call(exchange.get_config(application, name, reveal=reveal, version=version))
+
+    async def put_config(  # noqa: PLR0913  the parameters are the members of the request
+        self,
+        application: str,
+        name: str,
+        properties: Mapping[str, str] | None = None,
+        *,
+        generate: Generate = (),
+        merge: bool = False,
+        if_version: int | None = None,
+        dry_run: bool = False,
+    ) -> WrittenConfig:
+        body = exchange.config_body(properties, generate, if_version, merge=merge)
+        return await self._call(exchange.put_config(application, name, body, dry_run=dry_run))
 
     async def get_credentials(self, application: str) -> Credentials:
         return await self._call(exchange.get_credentials(application))

@@ -8,17 +8,18 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
 from . import exchange, history
-from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version
+from .answers import Change, Config, Credentials, Destroyed, RestoredApplication, RestoredEntry, Ticket, Version, WrittenConfig
 from .errors import Unavailable, Unreachable, unreachable
-from .exchange import Request, Response, Watch
+from .exchange import Generate, Request, Response, Watch
 from .history import Kind
+from .servers import Address, Failover, list_addresses
 
 T = TypeVar("T")
 
@@ -30,21 +31,22 @@ RETRY_PAUSE = 1.0
 
 
 class _Connection(http.client.HTTPConnection):
-    def __init__(self, client: Client) -> None:
-        super().__init__("ssod", timeout=client.timeout)
+    def __init__(self, client: Client, address: Address | None, timeout: float) -> None:
+        super().__init__("ssod", timeout=timeout)
         self._client = client
+        self._address = address
 
     def connect(self) -> None:
-        client = self._client
-        sock = socket.socket(socket.AF_UNIX) if client.address is None else socket.create_connection(client.address, self.timeout)
+        client, address = self._client, self._address
+        sock = socket.socket(socket.AF_UNIX) if address is None else socket.create_connection(address, self.timeout)
         try:
             sock.settimeout(self.timeout)
-            if client.address is None:
+            if address is None:
                 sock.connect(client.socket)
             else:
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 assert client.tls is not None  # noqa: S101  for the type checker: with an address, `tls` is required
-                sock = client.tls.wrap_socket(sock, server_hostname=client.server_name)
+                sock = client.tls.wrap_socket(sock, server_hostname=client.server_name or address[0])
         except BaseException:
             sock.close()
             raise
@@ -58,22 +60,39 @@ class _Session:
 
     def __init__(self, client: Client) -> None:
         self._client = client
+        self._address: Address | None = next(iter(client.servers), None)
         self._connection: _Connection | None = None
         self._pid = 0
 
     def send(self, request: Request[T], extra_timeout: float = 0.0) -> Response:
         """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable."""
+        failover, answer = Failover(self._client.servers, self._address, request), None
+        while answer is None:
+            outcome: Response | Unreachable
+            try:
+                outcome = self._send_to_current(request, extra_timeout, failover.connect_timeout(self._client.timeout))
+            except Unreachable as error:
+                outcome = error
+            try:
+                answer = failover.handle(outcome)
+            finally:
+                if failover.address != self._address:
+                    self.close()
+                    self._address = failover.address
+        return answer
+
+    def _send_to_current(self, request: Request[T], extra_timeout: float, connect_timeout: float) -> Response:
         # After a fork, the child process must not use the connection of its parent.
         reusable = self._connection if request.repeatable and self._pid == os.getpid() else None
         if reusable is not None:
             with suppress(ConnectionError, http.client.BadStatusLine):  # ssod has closed the idle connection
                 return self._exchange(reusable, request, extra_timeout)
         self.close()
-        connection = _Connection(self._client)
+        connection = _Connection(self._client, self._address, connect_timeout)
         try:
             connection.connect()
         except OSError as error:
-            raise unreachable(error, self._client.timeout, perhaps_done=False) from None
+            raise unreachable(error, connect_timeout, perhaps_done=False) from None
         self._connection, self._pid = connection, os.getpid()
         try:
             return self._exchange(connection, request, extra_timeout)
@@ -105,8 +124,8 @@ class _Session:
 
 
 class Client:
-    """Connects to `ssod` on this host, through its unix socket. To use another server, set `address`, `tls` and `server_name`. The
-    connection then uses mutual TLS.
+    """Connects to `ssod` on this host, through its unix socket. To use other servers, set `tls`, and `servers` or one `address`.
+    The connection then uses mutual TLS. The client goes on to the next server after a failed connection or a 503, and stays there.
 
     Threads may share a client; their requests run one after the other. Every method raises subclasses of HoldfastError.
     """
@@ -116,12 +135,12 @@ class Client:
         socket: str = DEFAULT_SOCKET,
         *,
         address: tuple[str, int] | None = None,
+        servers: Iterable[str | tuple[str, int]] | None = None,
         tls: ssl.SSLContext | None = None,
         server_name: str | None = None,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
-        if (address is None) != (tls is None):
-            raise ValueError("address and tls must be given together: ssod accepts only TLS over the network")
+        self.servers = list_addresses(address, servers, has_tls=tls is not None)
         self.socket = socket
         self.address = address
         self.tls = tls
@@ -150,6 +169,23 @@ class Client:
         masked values are left out. Only administrators may ask for a `version`, which can raise VersionNotFound.
         """
         return self._call(exchange.get_config(application, name, reveal=reveal, version=version))
+
+    def put_config(  # noqa: PLR0913  the parameters are the members of the request
+        self,
+        application: str,
+        name: str,
+        properties: Mapping[str, str] | None = None,
+        *,
+        generate: Generate = (),
+        merge: bool = False,
+        if_version: int | None = None,
+        dry_run: bool = False,
+    ) -> WrittenConfig:
+        """Replace a configuration. With `merge`, or without `properties`, the other fields keep their values. The server makes a
+        random value for each field in `generate` that has none. Raises VersionConflict, ConfigDeleted.
+        """
+        body = exchange.config_body(properties, generate, if_version, merge=merge)
+        return self._call(exchange.put_config(application, name, body, dry_run=dry_run))
 
     def get_credentials(self, application: str) -> Credentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""

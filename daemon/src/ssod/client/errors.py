@@ -4,7 +4,7 @@ HoldfastError
 ├── Unreachable              no answer at all
 ├── NotUnderstood            an answer that is not from ssod, or that is from another version
 └── Problem                  a refusal by ssod
-    ├── Refused         409  NoCredentials, RollbackRefused, VersionConflict
+    ├── Refused         409  ConfigDeleted, NoCredentials, RollbackRefused, VersionConflict
     ├── Rejected        422  CiphertextRejected, UnknownKeyId, TicketRejected
     ├── BadRequest      400
     ├── NotAllowed      403  ApplicationDisabled, SsoDisabled, MappingDisabled, TicketsNotAllowed
@@ -19,6 +19,10 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from typing import Any, ClassVar
+
+# Servers before 0.3.0 refuse to generate a value with these words, and with no problem of its own.
+REFUSAL_TO_GENERATE = "generate is not known here"
+UPGRADE_TO_GENERATE = "this server is too old to generate values: upgrade it to 0.3.0 or later, with site.yml"
 
 
 class HoldfastError(Exception):
@@ -74,6 +78,10 @@ class Problem(HoldfastError):
 
 class Refused(Problem):
     pass
+
+
+class ConfigDeleted(Refused):
+    name = "config-deleted"
 
 
 class NoCredentials(Refused):
@@ -201,11 +209,12 @@ def problem_in(status: int, body: bytes) -> HoldfastError:
         document: dict[str, Any] = json.loads(body)
         problem = str(document["type"]).rpartition(":")[2]
         kind = _BY_NAME.get(problem) or _BY_STATUS.get(status, BadRequest if status < 500 else Problem)
+        detail = document.get("detail") or document["title"]
         return kind(
-            document.get("detail") or document["title"],
+            detail,
             problem=problem,
             status=status,
-            next_step=document.get("next"),
+            next_step=UPGRADE_TO_GENERATE if REFUSAL_TO_GENERATE in detail else document.get("next"),
             conditions=document.get("conditions", ()),
             tracking_id=document.get("tracking_id", ""),
         )

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import base64
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Generic, NamedTuple, TypeVar
 from urllib.parse import quote
 
-from .answers import Config, Credentials, Ticket
+from .answers import Config, Credentials, Ticket, WrittenConfig
 from .errors import NotUnderstood, problem_in
 
 T = TypeVar("T")
+# Names of fields, or a rule for each, such as {"pin": {"length": 6, "characters": "digits"}}.
+Generate = Iterable[str] | Mapping[str, Mapping[str, int | str]]
 
 
 class Response(NamedTuple):
@@ -53,6 +55,27 @@ def api_path(*segments: str) -> str:
 def get_config(application: str, name: str, *, reveal: bool, version: int | None = None) -> Request[Config]:
     path = api_path("applications", application, "config", name, *([] if version is None else ["versions", str(version)]))
     return Request("GET", path + ("?reveal=true" if reveal else ""), _parse_config)
+
+
+def config_body(
+    properties: Mapping[str, str] | None, generate: Generate, if_version: int | None, *, merge: bool
+) -> dict[str, object]:
+    """Leave out what is not asked for, because older servers refuse members that they do not know."""
+    names = [generate] if isinstance(generate, str) else generate
+    rules = {name: dict(generate[name]) if isinstance(generate, Mapping) else {} for name in names}
+    members = {
+        "properties": None if properties is None else dict(properties),
+        "generate": rules or None,
+        "merge": merge or None,
+        "if_version": if_version,
+    }
+    return {name: value for name, value in members.items() if value is not None}
+
+
+def put_config(application: str, name: str, body: dict[str, object], *, dry_run: bool) -> Request[WrittenConfig]:
+    """Do not repeat this request after a lost answer: it could overwrite a later change by somebody else."""
+    path = api_path("applications", application, "config", name) + ("?dry_run=true" if dry_run else "")
+    return Request("PUT", path, _parse_written_config, body, repeatable=dry_run)
 
 
 def get_credentials(application: str) -> Request[Credentials]:
@@ -110,6 +133,8 @@ class Watch:
         etag, self._etag = self._etag, response.headers.get("etag")
         if config.version == self._last_version and etag == self._etag:
             return None
+        if config.cached_at is not None and config.version < (self._last_version or 0):
+            return None  # another server has answered from an older local copy
         self._last_version = config.version
         return config
 
@@ -132,6 +157,10 @@ def _parse_config(document: dict[str, Any]) -> Config:
         document["updated_at"],
         document.get("cached_at"),
     )
+
+
+def _parse_written_config(document: dict[str, Any]) -> WrittenConfig:
+    return WrittenConfig(document["version"], *(tuple(document["changes"][kind]) for kind in ("added", "changed", "removed")))
 
 
 def _parse_credentials(document: dict[str, Any]) -> Credentials:
