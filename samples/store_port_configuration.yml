@@ -23,3 +23,4 @@
         application: "{{ port_application.name }}"
         name: "{{ port_configuration.name }}"
         properties: "{{ port_configuration.properties }}"
+        update: on_create  # keep what people change or roll back later

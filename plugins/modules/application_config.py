@@ -18,7 +18,8 @@ author:
 description:
   - Creates, replaces or deletes one configuration of an affiliate application. Its values are encrypted under the master secret.
   - The server compares the values and returns the names of the changed fields. It never returns a value, not even in check mode.
-  - If somebody else writes the same configuration at the same time, the task does not overwrite it.
+  - If somebody else writes the same configuration at the same time, the task does not overwrite it. With O(merge), both changes are kept.
+  - The task warns when it removes a masked field, and when it overwrites a rollback.
 extends_documentation_fragment:
   - holdfast.sso._ssod
   - holdfast.sso._ssod.attributes
@@ -39,9 +40,33 @@ options:
       - The fields and their values. Values are text or whole numbers.
       - Put numbers in quotes, because YAML reads C(0123) as 83. Read a file with C(rstrip=false), or the lookup removes its last line end.
         Encode a binary file with base64.
-      - Give the whole configuration. A field that you leave out is removed.
-      - With O(state=present), you need this option or O(ciphertexts).
+      - Without O(merge), give the whole configuration. A field that is neither here nor in O(generate) is removed.
+      - With O(state=present), you need this option, O(ciphertexts) or O(generate).
     type: dict
+  generate:
+    description:
+      - Fields for which the server makes a random value, if they have none. Hosts that run the task at the same time all get the same value.
+      - "Each item is the name of a field, which gets 32 letters and digits. Or it is a rule, such as C({name: pin, length: 6, characters: digits})."
+      - C(characters) is V(alphanumeric), V(letters), V(digits) or V(printable). Name allowed symbols after a plus sign, as in
+        C(alphanumeric+-_!). With V(hex) or V(base64), the value is a key, and C(length) counts its bytes.
+      - The server refuses this for a deleted configuration that the history can bring back.
+    type: list
+    elements: raw
+    version_added: 0.3.0
+  merge:
+    description:
+      - Whether the fields that the task does not name keep their values. They always do if the task has only O(generate).
+    type: bool
+    default: false
+    version_added: 0.3.0
+  update:
+    description:
+      - V(on_create) writes O(properties) or O(ciphertexts) only if the configuration does not exist. So it keeps later changes and rollbacks.
+      - O(generate) still fills a field that has no value.
+    type: str
+    choices: [always, on_create]
+    default: always
+    version_added: 0.3.0
   ciphertexts:
     description:
       - The same as O(properties), but with encrypted values from C(ssoctl export).
@@ -59,13 +84,24 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: The payroll application has the settings of the gateway
+- name: The payroll application has a user and a random password for its database
+  holdfast.sso.application_config:
+    application: payroll
+    name: db
+    properties: {user: payroll}
+    generate:
+      - password
+      - {name: session_key, characters: hex}
+    merge: true
+
+- name: The payroll application has the first settings of the gateway, and people may change them later
   holdfast.sso.application_config:
     application: payroll
     name: gateway
     properties:
       host: gateway.example.com
       password: "{{ vault_gateway_password }}"
+    update: on_create
 
 - name: The payroll application has its SSH key, byte for byte
   holdfast.sso.application_config:
@@ -73,6 +109,7 @@ EXAMPLES = r"""
     name: sftp
     properties:
       key: "{{ lookup('ansible.builtin.file', 'id_ed25519', rstrip=false) }}"
+    merge: true
 
 - name: The old configuration is deleted
   holdfast.sso.application_config:
@@ -109,9 +146,12 @@ changes:
   type: dict
 """
 
+import contextlib
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._generation import explaining_old_server, parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
 
 SPEC: dict[str, t.Any] = {
@@ -119,9 +159,12 @@ SPEC: dict[str, t.Any] = {
     "name": {"type": "str", "required": True},
     "properties": {"type": "dict", "no_log": True},
     "ciphertexts": {"type": "dict", "no_log": False},
+    "generate": {"type": "list", "elements": "raw"},
+    "merge": {"type": "bool", "default": False},
+    "update": {"type": "str", "choices": ["always", "on_create"], "default": "always"},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
 }
-CONFIG_CHANGE_KINDS = ("added", "changed", "removed")
+NO_CONFIG_CHANGES: Fields = {"added": [], "changed": [], "removed": []}
 
 
 def find_application_config(configs: t.Iterable[t.Mapping[str, t.Any]], application: str, name: str) -> Fields:
@@ -133,21 +176,28 @@ def find_application_config(configs: t.Iterable[t.Mapping[str, t.Any]], applicat
     return {**identity, "state": "absent"}
 
 
-def config_field_names(values: Fields) -> list[str]:
-    """The names of the fields that have values in a request body."""
-    return sorted(field for member in values.values() for field in member)
+def config_request_body(before: Fields, values: Fields, rules: Fields, params: Fields) -> Fields | None:
+    """None if there is nothing to ask for. It has only the members that the task needs, because older servers refuse the others."""
+    generate = {"generate": rules} if rules else {}
+    if not values or (params["update"] == "on_create" and before["state"] == "present"):
+        return generate or None
+    if params["merge"] and params["update"] == "always":
+        return {**values, **generate, "merge": True}
+    # Send the version, so that a change by somebody else in the meantime is not overwritten.
+    return {**values, **generate, "if_version": before.get("version", 0)}
 
 
-def predict_new_config_response(fields: t.Iterable[str]) -> Fields:
-    """The daemon's answer for a new configuration."""
-    return {"version": 1, "changes": {"added": sorted(fields), "changed": [], "removed": []}}
+def config_field_names(body: Fields) -> list[str]:
+    """The names of the fields that a request body gives a value."""
+    return sorted(field for member in ("properties", "ciphertexts", "generate") for field in body.get(member, ()))
 
 
-def plan_config_write(before: Fields, response: t.Mapping[str, t.Any], fields: t.Iterable[str]) -> ChangePlan:
+def plan_config_write(before: Fields, response: Fields, body: Fields) -> ChangePlan:
     """What the daemon has changed or, in check mode, would change. Creating an empty configuration is a change too."""
-    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CONFIG_CHANGE_KINDS)
-    after = {**before, "state": "present", "version": response["version"], "fields": sorted(fields)}
-    return ChangePlan(changed, after)
+    changes, named = response["changes"], config_field_names(body)
+    changed = any(changes.values()) or (before["state"] == "absent" and not named)
+    fields = {*before.get("fields", ()), *named}.difference(changes["removed"])
+    return ChangePlan(changed, {**before, "state": "present", "version": response["version"], "fields": sorted(fields)})
 
 
 def plan_config_deletion(before: Fields) -> ChangePlan:
@@ -155,15 +205,67 @@ def plan_config_deletion(before: Fields) -> ChangePlan:
     return ChangePlan(before["state"] != "absent", {**pick_fields(before, ("application", "name")), "state": "absent"})
 
 
-def write_application_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
-    """Write the configuration. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
-    if module.check_mode and not application_exists:
-        module.warn(f"the application {before['application']} is absent: check mode expects an earlier task to create it")
-        return predict_new_config_response(config_field_names(values))
-    # Send the version, so that a change by somebody else in the meantime is not overwritten.
-    body = {**values, "if_version": before.get("version", 0)}
-    address = ("applications", before["application"], "config", before["name"])
-    return module.api.put(*address, body=body, dry_run=module.check_mode)
+class ConfigChange:
+    """A change of one configuration. The daemon compares the values, so stored values are never read here."""
+
+    def __init__(self, module: SsoModule) -> None:
+        self._module = module
+        self._application, self._name = module.params["application"], module.params["name"]
+        self._address = ("applications", self._application, "config", self._name)
+        self._read()
+
+    def _read(self) -> None:
+        listing = self._module.api.find(*self._address[:-1])
+        self._application_exists = listing is not None
+        self.before = find_application_config(listing["configs"] if listing else (), self._application, self._name)
+
+    def delete(self) -> tuple[ChangePlan, Fields]:
+        plan = plan_config_deletion(self.before)
+        self._module.apply_plan(plan, lambda: self._module.api.delete(*self._address))
+        return plan, {**NO_CONFIG_CHANGES, "removed": self.before.get("fields", [])}
+
+    def write(self, values: Fields, rules: Fields) -> tuple[ChangePlan, Fields]:
+        """Returns the plan, and the names of the changed fields."""
+        body = config_request_body(self.before, values, rules, self._module.params)
+        try:
+            response = self._put(body, dry_run=self._module.check_mode)
+        except SsodRefusal as refusal:
+            if refusal.problem != "version-conflict":
+                raise
+            # Another host of this play may have written the same. Go on, unless that would overwrite something.
+            self._read()
+            body = config_request_body(self.before, values, rules, self._module.params)
+            response = self._put(body, dry_run=self._module.check_mode or "if_version" in (body or ()))
+            if "if_version" in (body or ()) and any(response["changes"].values()):
+                raise
+        with contextlib.suppress(SsodError):  # the change is made, and servers before 0.2.0 have no history
+            self._warn_of_losses(response["changes"])
+        return plan_config_write(self.before, response, body or {}), response["changes"]
+
+    def _put(self, body: Fields | None, *, dry_run: bool) -> Fields:
+        if body is None:
+            return {"version": self.before["version"], "changes": NO_CONFIG_CHANGES}
+        if dry_run and not self._application_exists:
+            self._module.warn(f"the application {self._application} is absent: check mode expects an earlier task to create it")
+            return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
+        with explaining_old_server():
+            return self._module.api.put(*self._address, body=body, dry_run=dry_run)
+
+    def _warn_of_losses(self, changes: Fields) -> None:
+        if self.before["state"] == "absent" or not (changes["changed"] or changes["removed"]):
+            return
+        module, entry, version = self._module, f"{self._application}/{self._name}", self.before["version"]
+        undo = "" if module.check_mode else f" To undo this: ssoctl config rollback {self._application} {self._name} --to {version}"
+        fields = module.api.get("applications", self._application)["fields"] if changes["removed"] else ()
+        if masked := [each["name"] for each in fields if each["masked"] and each["name"] in changes["removed"]]:
+            module.warn(f"this task removes masked fields from {entry}: {', '.join(masked)}. To keep fields that it does not name, set merge: true.{undo}")
+        for each in module.api.get(*self._address, "history")["versions"]:
+            written = each["written"] or {}
+            if each["version"] == version and written.get("action") == "rollback":
+                module.warn(
+                    f"this task overwrites the rollback of {entry} that {written['caller']} made at {written['time']}. To keep a rollback, change"
+                    f" the values in the task, or set update: on_create.{undo}"
+                )
 
 
 def main() -> None:
@@ -171,22 +273,20 @@ def main() -> None:
         SPEC,
         returns="config",
         mutually_exclusive=[("properties", "ciphertexts")],
-        required_if=[("state", "present", ("properties", "ciphertexts"), True)],
+        required_if=[("state", "present", ("properties", "ciphertexts", "generate"), True)],
     )
     with module.reporting_errors():
-        application, name = module.params["application"], module.params["name"]
-        values = secret_values_body(module, "properties")
-        listing = module.api.find("applications", application, "config")
-        before = find_application_config(listing["configs"] if listing else (), application, name)
+        values, rules = secret_values_body(module, "properties"), parse_generation_rules(module.params["generate"] or ())
+        if module.params["state"] == "present" and not values and not rules:
+            raise SsodError("invalid-value", "the task has no values, and `generate` is empty", "name a field in properties or generate")
+        change = ConfigChange(module)
         if module.params["state"] == "present":
-            response = write_application_config(module, before, values, application_exists=listing is not None)
-            plan = plan_config_write(before, response, config_field_names(values))
-            diff_after, changes = mark_changed_fields(plan.predicted, response["changes"]), response["changes"]
+            plan, changes = change.write(values, rules)
+            diff_after = mark_changed_fields(plan.predicted, changes)
         else:
-            plan = plan_config_deletion(before)
-            module.apply_plan(plan, lambda: module.api.delete("applications", application, "config", name))
-            diff_after, changes = plan.predicted, {"added": [], "changed": [], "removed": before.get("fields", [])}
-        module.exit_with_diff(plan, before, diff_after, result=plan.predicted, changes=changes)
+            plan, changes = change.delete()
+            diff_after = plan.predicted
+        module.exit_with_diff(plan, change.before, diff_after, result=plan.predicted, changes=changes)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+
 import pytest
 from support.environment import Environment
 from support.releases import Release
@@ -37,3 +40,11 @@ def test_write_of_an_old_server_is_in_the_history(env: Environment) -> None:
     newest, first = env.api("m1", "GET", f"{CONFIG}/history")["versions"]
     assert (newest["version"], newest["state"], newest["written"]["server"]) == (2, "current", "s1")
     assert (first["state"], first["written"]["server"]) == ("kept", "m1")
+
+
+def test_old_server_serves_a_generated_value_and_is_named_as_too_old_to_make_one(env: Environment, tmp_path: Path) -> None:
+    task = {"holdfast.sso.application_config": {"application": "mixed", "name": "generated", "generate": ["password"]}}
+    (tmp_path / "generate.yml").write_text(json.dumps([{"hosts": host, "gather_facts": False, "tasks": [task]} for host in ("m1", "s1")]))
+    run = env.run_playbook(tmp_path / "generate.yml", check=False)
+    assert (run.changed, "this server is too old to generate values" in run.text) == (1, True)
+    assert len(env.api("s1", "GET", f"{APPLICATION}/config/generated?reveal=true")["properties"]["password"]) == 32

@@ -488,7 +488,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     ) -> dict[str, t.Any]:
         declared = {field["name"] for field in self.get_application(application)["fields"]}
         desired = fake_mappings.decode_values(body, "properties") or {}
-        undeclared = sorted(set(desired) - declared)
+        undeclared = sorted({*desired, *body.get("generate", ())} - declared)
         if undeclared:
             conditions = [f"{field} is not declared" for field in undeclared]
             raise Problem(422, "invalid-value", f"{application} has no such fields", conditions)
@@ -497,6 +497,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         if body.get("if_version", version) != version:
             raise Problem(409, "version-conflict")
         old = existing["properties"] if existing else {}
+        kept = old if body.get("merge") or not body.keys() & {"properties", "ciphertexts"} else {}
+        desired = {**kept, **desired, **{field: old.get(field, f"generated {field}") for field in body.get("generate", ())}}
         changes = {
             "added": sorted(set(desired) - set(old)),
             "changed": sorted(field for field in set(desired) & set(old) if desired[field] != old[field]),
@@ -507,6 +509,9 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             if not dry_run:
                 self.state["configs"][application, name] = {"properties": dict(desired), "version": version}
         return {"version": version, "changes": changes}
+
+    def get_config_history(self, application: str, name: str, **_unused: t.Any) -> dict[str, t.Any]:
+        return {"application": application, "name": name, "limits": NEW_APPLICATION["history"], "versions": []}
 
     def delete_config(self, application: str, name: str, dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         version = self.get_config(application, name)["version"]
@@ -563,6 +568,7 @@ ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
     ("DELETE", "/v1/applications/([^/]+)", FakeSsod.delete_application),
     ("GET", "/v1/applications/([^/]+)/config", FakeSsod.list_configs),
     ("GET", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.get_config),
+    ("GET", "/v1/applications/([^/]+)/config/([^/]+)/history", FakeSsod.get_config_history),
     ("PUT", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.put_config),
     ("DELETE", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.delete_config),
     *fake_mappings.ROUTES,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
@@ -83,7 +83,7 @@ def test_module_does_not_read_stored_values(rig: Rig, ssod: FakeSsod) -> None:
 def test_update_does_not_overwrite_a_newer_version(rig: Rig, ssod: FakeSsod) -> None:
     """The module sends the version that it has read. If somebody else has written meanwhile, the task fails."""
     rig.run("application_config", **GATEWAY, properties={"host": "h"})
-    assert ssod.calls[-1][2]["if_version"] == 1
+    assert [body["if_version"] for method, _target, body in ssod.calls if method == "PUT"] == [1]
     ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = Problem(409, "version-conflict")
     assert rig.run("application_config", **GATEWAY, properties={"host": "i"})["problem"] == "version-conflict"
 
@@ -190,3 +190,61 @@ def test_ssh_key_is_stored_as_given_with_a_warning_if_its_line_end_is_lost(rig: 
     assert ssod.state["configs"]["payroll", "gateway"]["properties"] == {"password": key}
     assert ("rstrip=false" in rig.output) is warned
     assert CANARY not in rig.output
+
+
+def stored(ssod: FakeSsod) -> dict[str, str]:
+    return ssod.state["configs"]["payroll", "gateway"]["properties"]
+
+
+@pytest.mark.usefixtures("gateway")
+def test_merge_keeps_the_other_fields(rig: Rig, ssod: FakeSsod) -> None:
+    _predicted, result = rig.assert_idempotent("application_config", **GATEWAY, properties={"port": "1"}, merge=True)
+    assert (stored(ssod), result["config"]["fields"]) == ({**PROPERTIES, "port": "1"}, ["host", "password", "port"])
+    assert "warnings" not in result
+
+
+@pytest.mark.usefixtures("gateway")
+def test_generate_alone_fills_only_empty_fields_and_removes_none(rig: Rig, ssod: FakeSsod) -> None:
+    _predicted, result = rig.assert_idempotent("application_config", **GATEWAY, generate=["password", {"name": "port", "length": "4", "characters": "digits"}])
+    assert (stored(ssod), result["changes"]["added"]) == ({**PROPERTIES, "port": "generated port"}, ["port"])
+    assert ssod.calls[-1][2] == {"generate": {"password": {}, "port": {"length": 4, "characters": "digits"}}}
+    assert "item 1 of generate" in rig.run("application_config", **GATEWAY, generate=[{"name": "port", "lenght": 4}])["msg"]
+
+
+@pytest.mark.usefixtures("payroll")
+def test_on_create_keeps_later_changes(rig: Rig, ssod: FakeSsod) -> None:
+    rig.assert_idempotent("application_config", **GATEWAY, properties={"host": "first"}, update="on_create")
+    assert not rig.run("application_config", **GATEWAY, properties={"host": "second"}, update="on_create").changed
+    assert rig.run("application_config", **GATEWAY, properties={"host": "second"}, generate=["password"], update="on_create").changed
+    assert stored(ssod) == {"host": "first", "password": "generated password"}
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize(("host", "update", "fails"), [("theirs", "always", False), ("ours", "on_create", False), ("ours", "always", True)])
+def test_parallel_write_fails_the_task_only_if_it_would_be_overwritten(rig: Rig, ssod: FakeSsod, host: str, update: str, fails: bool) -> None:
+    def write_first(_target: str, _body: t.Any) -> None:
+        ssod.overrides.clear()
+        ssod.put_config("payroll", "gateway", {"properties": {"host": "theirs", "password": CANARY}}, dry_run=False)
+
+    ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = write_first
+    result = rig.run("application_config", **GATEWAY, properties={"host": host}, generate=["password"], update=update)
+    assert (result.failed, result.get("changed", False), stored(ssod)) == (fails, False, {"host": "theirs", "password": CANARY})
+
+
+@pytest.mark.usefixtures("gateway")
+@pytest.mark.parametrize("check", [True, False])
+def test_task_warns_of_a_removed_masked_field_and_an_overwritten_rollback(rig: Rig, ssod: FakeSsod, check: bool) -> None:
+    written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
+    written |= {"action": "rollback", "version": 1, "restored": 1, "fields": [], "removed": []}
+    versions = [{"version": 1, "state": "kept", "written": written, "deleted": None, "destroyed": None}]
+    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = {**ssod.get_config_history("payroll", "gateway"), "versions": versions}
+    warnings = str(rig.run("application_config", check=check, **GATEWAY, properties={"port": "1"})["warnings"])
+    assert "removes masked fields from payroll/gateway: password." in warnings
+    assert "overwrites the rollback of payroll/gateway that user:anna made" in warnings
+    assert ("ssoctl config rollback payroll gateway --to 1" in warnings) != check
+
+
+@pytest.mark.usefixtures("gateway")
+def test_server_without_a_history_gets_its_write(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Undescribed(Problem(404, "no-such-path"), "ssod 0.1.0")
+    assert rig.run("application_config", **GATEWAY, properties={"host": "h"}).changed
