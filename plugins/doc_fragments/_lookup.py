@@ -14,10 +14,41 @@ class ModuleDocFragment:
 
     DOCUMENTATION = r"""
 options:
+  certificate:
+    description:
+      - Connect to the SSO servers over mutual TLS, with this certificate.
+      - Give the name that C(issue_certificate.yml) got as C(sso_program). Or give the path of a certificate or its folder, with a C(/) in it.
+    type: str
+    version_added: 0.3.0
+    vars:
+      - name: sso_lookup_certificate
+  key:
+    description:
+      - The file with the certificate's key, by default C(client.key) beside it. If ansible-vault has encrypted it, it is decrypted only in memory.
+    type: str
+    version_added: 0.3.0
+    vars:
+      - name: sso_lookup_key
+  ca:
+    description:
+      - The file with the CA of the servers, by default C(ca.pem) beside the certificate.
+    type: str
+    version_added: 0.3.0
+    vars:
+      - name: sso_lookup_ca
+  servers:
+    description:
+      - The servers, each as a host of the inventory, or as C(HOST) or C(HOST:PORT). By default, the group C(sso_servers).
+      - The next one is asked after a failed connection or the status 503, and never after a refusal. A server that has failed comes last
+        for the rest of the run.
+    type: list
+    elements: str
+    version_added: 0.3.0
+    vars:
+      - name: sso_lookup_servers
   socket:
     description:
-      - The unix socket of C(ssod) on the control node, because lookups run there.
-      - To use the C(ssod) of another host, forward its socket with C(ssh -N -L LOCAL:/run/ssod/ssod.sock HOST).
+      - Without O(certificate), the unix socket of C(ssod) on the control node, because lookups run there.
     type: path
     default: /run/ssod/ssod.sock
     env:
@@ -25,8 +56,8 @@ options:
     vars:
       - name: sso_lookup_socket
 notes:
-  - C(ssod) identifies the caller by the Unix user that runs the playbook, and by that user's groups. Through C(ssh), it is the user who
-    logged in on the other host.
+  - With a certificate, the caller is C(certificate:NAME). At the socket, it is the Unix user that runs the playbook, with that user's groups.
+  - A lookup never writes, and keeps no value. Each use of a variable with a lookup is one request.
   - A lookup does not show or log the values, and its errors name only fields. The task that uses a value must protect it too. Ansible
     treats a value as secret only in options that are declared C(no_log), such as those of this collection's modules. Set C(no_log=true) on
     every other task that uses a value, and do not keep it in a registered variable or a cached fact.

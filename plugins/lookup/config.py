@@ -40,6 +40,9 @@ seealso:
 """
 
 EXAMPLES = r"""
+# In group_vars/all.yml, after one run of issue_certificate.yml:
+#   sso_lookup_certificate: ansible.example.com
+
 - name: Write the gateway's password to its file
   ansible.builtin.copy:
     content: "{{ lookup('holdfast.sso.config', 'payroll/gateway', field='password') }}"
@@ -51,11 +54,6 @@ EXAMPLES = r"""
 - name: Use one value of a whole configuration
   ansible.builtin.set_fact:
     gateway_host: "{{ lookup('holdfast.sso.config', 'payroll/gateway', reveal=false).host }}"
-
-# Run first: ssh -N -L /run/user/1000/sso.sock:/run/ssod/ssod.sock s1.example.com
-- name: Read the same value from the SSO server on another host
-  ansible.builtin.set_fact:
-    gateway_host: "{{ lookup('holdfast.sso.config', 'payroll/gateway', reveal=false, socket='/run/user/1000/sso.sock').host }}"
 """
 
 RETURN = r"""
@@ -73,6 +71,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
     require_field_value,
     set_lookup_options,
     ssod_client,
+    warn_if_cached,
 )
 
 
@@ -80,8 +79,8 @@ class LookupModule(LookupBase):
     """The lookup holdfast.sso.config."""
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
-        set_lookup_options(self, variables, kwargs)
-        with ssod_client(self) as api:
+        set_lookup_options(self, variables or {}, kwargs)
+        with ssod_client(self, variables or {}) as api:
             return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, term: str) -> t.Any:
@@ -90,5 +89,6 @@ class LookupModule(LookupBase):
             raise SsodError("invalid-value", f"'{term}' is not the name of a configuration", "write APPLICATION/NAME")
         query = {"reveal": "true"} if self.get_option("reveal") else {}
         response = api.get("applications", application, "config", name, **query)
+        warn_if_cached(response)
         field = self.get_option("field")
         return response["properties"] if field is None else require_field_value(response["properties"], field, f"configuration {term}")

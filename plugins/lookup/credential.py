@@ -62,6 +62,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
     require_field_value,
     set_lookup_options,
     ssod_client,
+    warn_if_cached,
 )
 
 
@@ -69,12 +70,13 @@ class LookupModule(LookupBase):
     """The lookup holdfast.sso.credential."""
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
-        set_lookup_options(self, variables, kwargs)
-        with ssod_client(self) as api:
+        set_lookup_options(self, variables or {}, kwargs)
+        with ssod_client(self, variables or {}) as api:
             return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, application: str) -> t.Any:
         response = api.get("applications", application, "credentials")
+        warn_if_cached(response)
         field = self.get_option("field")
         if field is None:
             return {name: response[name] for name in ("external_id", "credentials")}

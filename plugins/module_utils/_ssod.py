@@ -145,7 +145,7 @@ class SsodClient:
             raise SsodError("invalid-value", "a name is not valid Unicode: it has half of a surrogate pair", "nothing was sent; fix it") from None
         target = f"{path}?{urlencode(sorted(query.items()))}" if query else path
         status, content = self._send(method, target, body, timeout)
-        return _parse_ssod_response(status, content, f"{method} {target}")
+        return parse_ssod_response(status, content, f"{method} {target}")
 
     def _send(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
         headers = {"Accept": "application/json, application/problem+json"}
@@ -227,7 +227,7 @@ def _flags_to_query(flags: t.Mapping[str, bool]) -> dict[str, str]:
     return {name: "true" for name, value in flags.items() if value}
 
 
-def _parse_ssod_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
+def parse_ssod_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
     try:
         document = json.loads(content) if content else {}
     except ValueError:

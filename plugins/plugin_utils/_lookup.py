@@ -9,22 +9,44 @@
 from __future__ import annotations
 
 import contextlib
+import functools
+import os
+import ssl
 import typing as t
 
+from ansible import constants as C
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+from ansible.utils.display import Display
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import (
+    CertificateFiles,
+    find_certificate_files,
+    load_tls_context,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import FailureLog, list_endpoints
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
 
-LOOKUP_SOCKET_VARIABLE = "sso_lookup_socket"
+if t.TYPE_CHECKING:
+    from ansible.parsing.dataloader import DataLoader
+
+LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_key", "sso_lookup_ca", "sso_lookup_servers")
+
+# To decrypt a key takes longer than a request.
+_tls_contexts: dict[CertificateFiles, ssl.SSLContext] = {}
 
 
-def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any] | None, given: t.Mapping[str, t.Any]) -> None:
-    """Set the options of the lookup. Evaluate templates in the variable `sso_lookup_socket`, because Ansible does not do that here.
+def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], given: t.Mapping[str, t.Any]) -> None:
+    """Set the options of the lookup. Evaluate templates in their variables, because Ansible does not do that here.
 
     Raises AnsibleLookupError for options that do not exist, which Ansible would ignore.
     """
-    known = {LOOKUP_SOCKET_VARIABLE: lookup._templar.template(variables[LOOKUP_SOCKET_VARIABLE])} if variables and LOOKUP_SOCKET_VARIABLE in variables else {}
+    known = {name: lookup._templar.template(variables[name]) for name in LOOKUP_VARIABLES if name in variables}
+    if given.get("socket"):  # it says more than a variable of the inventory
+        known.pop("sso_lookup_certificate", None)
     lookup.set_options(var_options=known, direct=given)
     errors = misspelled_name_errors(given, lookup.get_options().keys() - {"_terms"}, "the option ")
     if errors:
@@ -45,13 +67,51 @@ def flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
 
 
 @contextlib.contextmanager
-def ssod_client(lookup: LookupBase) -> t.Iterator[SsodClient]:
-    """Access the API through the option socket. Its refusals become errors of the lookup. Nothing is logged at any verbosity."""
+def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Iterator[SsodClient]:
+    """Access the API as the options say. Its refusals become errors of the lookup. Nothing is logged at any verbosity."""
+
+    def variable(name: str) -> t.Any:
+        return lookup._templar.template(variables[name]) if name in variables else None
+
     try:
-        yield SsodClient(lookup.get_option("socket"))
+        if certificate := lookup.get_option("certificate"):
+            paths = find_certificate_files(certificate, lookup.get_option("key"), lookup.get_option("ca"), environment_variables(variables, variable))
+            yield remote_reader(paths, lookup.get_option("servers") or (), variables, lookup._loader)
+        else:
+            yield _socket_client(lookup.get_option("socket"))
     except SsodError as error:
         # Drop the cause, because Ansible would print the whole chain, with the same text twice.
         raise AnsibleLookupError(error.full_message()) from None
+
+
+def environment_variables(variables: t.Mapping[str, t.Any], fallback: t.Callable[[str], t.Any]) -> t.Callable[[str], t.Any]:
+    """The variables as issue_certificate.yml has seen them: those of the first SSO server. Other hosts may be in another inventory."""
+    servers = variables.get("groups", {}).get("sso_servers")
+    of_server = functools.cache(lambda: variables["hostvars"][servers[0]] if servers else {})
+    return lambda name: of_server().get(name) or fallback(name)
+
+
+def remote_reader(paths: CertificateFiles, servers: t.Sequence[str], variables: t.Mapping[str, t.Any], loader: DataLoader) -> RemoteReader:
+    if paths not in _tls_contexts:
+        _tls_contexts[paths] = load_tls_context(paths, ControlNodeFiles(AnsibleVault(loader)))
+    endpoints = list_endpoints([each.strip() for each in servers], variables.get("groups", {}), variables.get("hostvars", {}))
+    return RemoteReader(_tls_contexts[paths], endpoints, FailureLog(C.DEFAULT_LOCAL_TMP))
+
+
+def _socket_client(path: str) -> SsodClient:
+    if path == DEFAULT_SSOD_SOCKET and not os.path.exists(os.path.dirname(path)):
+        raise SsodError(
+            "ssod-unreachable",
+            f"lookups run on this control node, which has no certificate for the SSO servers, and there is no socket {path}",
+            "run `ansible-playbook holdfast.sso.issue_certificate -i INVENTORY -e sso_program=ansible.example.com` once, and set the variable"
+            " `sso_lookup_certificate: ansible.example.com` (docs/guide/move-from-ansible-vault.md)",
+        )
+    return SsodClient(path)
+
+
+def warn_if_cached(response: t.Mapping[str, t.Any]) -> None:
+    if response.get("cached_at"):
+        Display().warning(f"an SSO server cannot reach its database, so lookups get the values that it had at {response['cached_at']}")
 
 
 def require_field_value(values: t.Mapping[str, str], field: str, owner: str) -> str:

@@ -1,0 +1,132 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Lookups over mutual TLS: which server they ask, and how they load their key. The scenario runner does the same with real servers."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import http.server
+import json
+import pathlib
+import socket
+import ssl
+import threading
+import typing as t
+
+import pytest
+from ansible.parsing.dataloader import DataLoader
+from ansible.parsing.vault import VaultSecret
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import find_certificate_files, load_tls_context
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import FailureLog, list_endpoints
+
+
+class Site:
+    """A CA, a certificate whose key ansible-vault has encrypted, and servers that always answer with one status."""
+
+    def __init__(self, root: pathlib.Path, stack: contextlib.ExitStack) -> None:
+        self.root, self._stack = root, stack
+        self.hostvars: dict[str, dict[str, t.Any]] = {}
+        self.asked: list[str] = []
+        self._now, key = datetime.datetime.now(datetime.UTC), ca.generate_private_key_pem()
+        (root / "ca.pem").write_bytes(ca.create_ca_certificate(key, "test", 2, self._now))
+        self._authority = ca.load_ca((root / "ca.pem").read_bytes(), key)
+        loader = DataLoader()
+        loader.set_vault_secrets([("default", VaultSecret(b"password"))])
+        self.files = ControlNodeFiles(AnsibleVault(loader))
+        key_file = self._issue("client")[1]
+        self.files.write_secret(str(key_file), key_file.read_bytes(), like="")
+
+    def _issue(self, name: str) -> tuple[pathlib.Path, pathlib.Path]:
+        key, paths = ca.generate_private_key_pem(), (self.root / f"{name}.pem", self.root / f"{name}.key")
+        spec = ca.CertificateSpec(name, ca.subject_alternative_names([f"DNS:{name}"]), 1)
+        paths[0].write_text(ca.certificate_to_pem(ca.issue_certificate(self._authority, ca.create_csr(key), spec, self._now)))
+        paths[1].write_bytes(key)
+        return paths
+
+    def add_server(self, name: str, status: int, certificate: str = "") -> None:
+        asked = self.asked
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                asked.append(name)
+                self.send_response(status)
+                self.end_headers()
+                self.wfile.write(json.dumps({"detail": f"{name} says {status}"}).encode())
+
+        context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.root / "ca.pem")
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_cert_chain(*self._issue(certificate or name))
+        server = self._stack.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}).start()
+        self._stack.callback(server.shutdown)
+        self.hostvars[name] = {"ansible_host": "127.0.0.1", "sso_port": server.server_port}
+
+    def add_frozen_server(self, name: str) -> socket.socket:
+        listener = self._stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+        listener.setblocking(False)
+        self.hostvars[name] = {"ansible_host": "127.0.0.1", "sso_address": f"127.0.0.1:{listener.getsockname()[1]}"}
+        return listener
+
+    def read(self) -> str:
+        """As a new worker does, which shares only the directory with the others."""
+        context = load_tls_context(find_certificate_files(str(self.root), None, None, {}.get), self.files)
+        endpoints = list_endpoints([], {"all": list(self.hostvars), "sso_servers": list(self.hostvars)}, self.hostvars)
+        return RemoteReader(context, endpoints, FailureLog(str(self.root))).get("any")["detail"]
+
+
+@pytest.fixture
+def site(tmp_path: pathlib.Path) -> t.Iterator[Site]:
+    with contextlib.ExitStack() as stack:
+        yield Site(tmp_path, stack)
+
+
+def test_only_the_first_lookup_asks_the_servers_that_fail(site: Site) -> None:
+    frozen = site.add_frozen_server("m1")
+    site.add_server("m2", 503)
+    site.add_server("s1", 200)
+    assert [site.read(), site.read()] == ["s1 says 200"] * 2
+    assert site.asked == ["m2", "s1", "s1"]
+    frozen.accept()[0].close()
+    with pytest.raises(BlockingIOError):
+        frozen.accept()
+
+
+@pytest.mark.parametrize("status", [403, 404])
+def test_refusal_is_final(site: Site, status: int) -> None:
+    site.add_server("m1", status)
+    site.add_server("m2", 200)
+    with pytest.raises(SsodError, match=f"m1 says {status}"):
+        site.read()
+    assert site.asked == ["m1"]
+
+
+def test_error_names_the_reason_of_each_server(site: Site) -> None:
+    site.add_server("m1", 503)
+    site.add_server("m2", 200, certificate="somebody-else")
+    with pytest.raises(SsodError) as error:
+        site.read()
+    unavailable, wrong_name = error.value.conditions
+    assert unavailable == f"m1 (127.0.0.1:{site.hostvars['m1']['sso_port']}): m1 says 503"
+    assert "its certificate is not accepted: Hostname mismatch" in wrong_name
+    assert site.asked == ["m1"]
+
+
+def test_wrong_files_are_named(site: Site) -> None:
+    paths = find_certificate_files(str(site.root / "client.pem"), None, None, {}.get)
+    with pytest.raises(SsodError, match=r"client\.key is encrypted with ansible-vault, and this run has no vault password"):
+        load_tls_context(paths, ControlNodeFiles(AnsibleVault(DataLoader())))
+    with pytest.raises(SsodError, match="are not a certificate and its key"):
+        load_tls_context(paths._replace(key=paths.ca), site.files)
+    with pytest.raises(SsodError, match="has no certificate in PEM"):
+        load_tls_context(paths._replace(ca=paths.key), site.files)
+    with pytest.raises(SsodError, match=f"there is no {site.root}/programs/laptop"):
+        find_certificate_files("Laptop", None, None, {"sso_control_dir": site.root}.get)
