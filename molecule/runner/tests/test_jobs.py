@@ -6,7 +6,6 @@ import base64
 import json
 import shlex
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -20,20 +19,6 @@ from support.report import Report
 
 pytestmark = pytest.mark.incremental
 WAIT = {"name": "Wait to be killed", "hosts": "localhost", "gather_facts": False, "tasks": [{"ansible.builtin.wait_for": {"path": "/never", "timeout": 900}}]}
-
-
-def make_archive(jobs: Jobs, *options: str) -> None:
-    """This runs outside of the jobs, where there is a package index."""
-    subprocess.run([sys.executable, "roles/server/files/wheelhouse", *options], cwd=jobs.collection, check=True)
-    (jobs.collection / jobs.archive.name).rename(jobs.archive)
-
-
-@pytest.fixture(scope="module")
-def jobs(env: Environment) -> Jobs:
-    shutil.rmtree(env.state / "awx", ignore_errors=True)
-    jobs = Jobs(env, env.state / "awx")
-    make_archive(jobs, "--archive", jobs.archive.name, "--python", "3.13")
-    return jobs
 
 
 def test_a_job_cannot_write_to_its_project_and_gets_no_package(jobs: Jobs) -> None:
@@ -116,7 +101,7 @@ def test_server_with_another_python_is_added_with_the_archive_that_the_refusal_a
     jobs.inventories.append(jobs.project / "with_s1.yml")
     refusal = jobs.run("add_server", "-e", "sso_new_server=s1", succeeds=False)
     assert "a host has Python 3.11 x86_64" in refusal.text
-    make_archive(jobs, *shlex.split(refusal.output.partition("python3 roles/server/files/wheelhouse ")[2].splitlines()[0]))
+    jobs.make_archive(*shlex.split(refusal.output.partition("python3 roles/server/files/wheelhouse ")[2].splitlines()[0]))
     report.seconds("add_server", jobs.run("add_server", "-e", "sso_new_server=s1").seconds)
     env.wait_until_healthy(["m1", "m2", "s1"])
 

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import jinja2
 import yaml
 
 from .environment import Environment, Run, RunningPlaybook
@@ -47,6 +48,22 @@ class Jobs:
     def write(self, name: str, document: object) -> None:
         """Add a file to the project."""
         (self.project / name).write_text(yaml.safe_dump(document), encoding="utf-8")
+
+    def make_archive(self, *options: str) -> None:
+        """This runs outside of the jobs, where there is a package index."""
+        subprocess.run([sys.executable, "roles/server/files/wheelhouse", *options], cwd=self.collection, check=True)
+        (self.collection / self.archive.name).rename(self.archive)
+
+    def inject_credential(self, credential_type: Path, inputs: dict[str, str]) -> list[str]:
+        """Write the files of a custom credential as AWX does, and return the arguments that give a job its extra variables."""
+        injectors = yaml.safe_load(credential_type.read_text(encoding="utf-8"))["injectors"]
+        names = {}
+        for label, template in injectors["file"].items():
+            names[label.removeprefix("template.")] = path = self.project / secrets.token_hex(4)
+            path.write_text(jinja2.Template(template).render(inputs), encoding="utf-8")
+        variables = {name: jinja2.Template(template).render(tower={"filename": names}) for name, template in injectors["extra_vars"].items()}
+        self.write("credential.yml", variables)
+        return ["-e", f"@{self.project}/credential.yml"]
 
     def _prepare(self, private: Path, arguments: list[str], has_volume: bool) -> None:
         host = self._environment.variables[self._environment.servers[0]]

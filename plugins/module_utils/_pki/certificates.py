@@ -92,3 +92,9 @@ def find_x509_extension(certificate: x509.Certificate, kind: t.Any) -> t.Any:
         return certificate.extensions.get_extension_for_class(kind).value
     except x509.ExtensionNotFound:
         return None
+
+
+def first_dns_name(certificate: x509.Certificate) -> str:
+    """The name by which ssod knows the owner of a certificate, in lower case. Empty if there is none."""
+    names = find_x509_extension(certificate, x509.SubjectAlternativeName)
+    return str(next(iter(names.get_values_for_type(x509.DNSName) if names else ()), "")).lower()

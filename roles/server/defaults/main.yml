@@ -54,6 +54,11 @@ sso_snapshot_keep_daily: 7
 sso_page_listen: ""
 sso_local_api_listen: ""
 sso_environment: default
+sso_config: main
+sso_prefix: ""
+sso_variables: []
+sso_source_hosts: all
+sso_overwrite: false
 sso_original_files: []
 sso_original_passphrase_file: ""
 sso_original_identity_file: ""

@@ -320,6 +320,39 @@ argument_specs:
     short_description: Import an exported store into this environment
     description: Imports O(sso_store_file). C(import_store.yml) runs this entry point on one server.
     options: *store
+  import_variables:
+    short_description: Store variables of the inventory in a configuration
+    description: C(import_variables.yml) runs this entry point on one server.
+    options:
+      sso_operator:
+        description: Unix user who sends the requests of playbooks to C(ssod).
+        type: str
+        default: root
+      sso_application:
+        description: Application that gets the values. A new one gets the certificate of the lookups as its user.
+        type: str
+        required: true
+      sso_config:
+        description: Configuration that gets the values.
+        type: str
+        default: main
+      sso_prefix:
+        description: Import the variables whose names begin with this. The rest of the name is the field.
+        type: str
+        default: ""
+      sso_variables:
+        description: Import the variables with these names.
+        type: list
+        elements: str
+        default: []
+      sso_source_hosts:
+        description: Pattern of the hosts whose variables are read. Nothing connects to them.
+        type: str
+        default: all
+      sso_overwrite:
+        description: Whether to replace stored values that are different.
+        type: bool
+        default: false
   import_original:
     short_description: Import files of Enterprise Single Sign-On into this environment
     description: Imports O(sso_original_files). C(import_original.yml) runs this entry point on one server.

@@ -1,0 +1,140 @@
+"""A team follows the guide "Move from ansible-vault" on a laptop, and then runs its play in a job. test_jobs.py has set up the servers."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+import secrets
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from ansible.parsing.vault import VaultLib, VaultSecret
+from support.environment import Environment
+from support.hosts import PROJECT
+from support.jobs import Jobs
+from support.report import Report
+from support.runbooks import FENCE
+
+pytestmark = pytest.mark.incremental
+CANARY = f"canary{secrets.token_hex(8)}"
+SECRETS = {
+    "api_token": f"{CANARY}{{{{ 1 + 1 }}}}",
+    "db_password": f"{CANARY}'\"\\ $x ü",
+    "pin": "0470",
+    "smtp_password": f'["{CANARY}"]',
+    "tls_key": f"-----BEGIN {CANARY}-----\nline\n",
+}
+WEB = [f"web{number}" for number in range(20)]
+
+
+class Laptop:
+    """A control node without ssod. The folder `inventory` has the servers, and 20 hosts whose secrets are in a vault file."""
+
+    def __init__(self, env: Environment, jobs: Jobs) -> None:
+        self._jobs = jobs
+        self.inventory = jobs.project / "inventory"
+        self.vault = VaultLib([("default", VaultSecret(jobs.vault_password.encode()))])
+        self._password = env.state / "vault-password"
+        self._password.write_text(jobs.vault_password)
+        for group in ("sso_servers", "web"):
+            (self.inventory / "group_vars" / group).mkdir(parents=True)
+        for number, each in enumerate(jobs.inventories):
+            shutil.copy(each, self.inventory / f"{number}.yml")
+        local = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": sys.executable}
+        jobs.write("inventory/web.yml", {"web": {"hosts": dict.fromkeys(WEB), "vars": local}})
+        jobs.write("inventory/group_vars/sso_servers/control.yml", {"sso_control_dir": str(jobs.control_dir)})
+        lines = "".join(f"vault_billing_{name}: {'!unsafe ' * ('{{' in value)}{json.dumps(value)}\n" for name, value in SECRETS.items())
+        (self.inventory / "group_vars/web/vault.yml").write_bytes(self.vault.encrypt(lines))
+        checks = [f"vault_billing_{name} | hash('sha256') == '{hashlib.sha256(value.encode()).hexdigest()}'" for name, value in SECRETS.items()]
+        tasks = [{"ansible.builtin.assert": {"that": check}} for check in checks]
+        jobs.write("read.yml", [{"hosts": "web[0:4]", "gather_facts": False, "tasks": tasks}])
+
+    def run(self, command: str, *, succeeds: bool = True) -> str:
+        """Run a line of a shell, with the most output that Ansible has. No value may be in it."""
+        variables = {"PATH": f"{Path(sys.executable).parent}:/usr/bin", "LC_ALL": "C.UTF-8", "HOME": str(self._password.parent / "home")}
+        variables |= {"ANSIBLE_VAULT_PASSWORD_FILE": str(self._password), "ANSIBLE_VERBOSITY": "3", "ANSIBLE_DIFF_ALWAYS": "1"}
+        variables |= {"ANSIBLE_COLLECTIONS_PATH": str(self._jobs.project / "collections"), "ANSIBLE_NOCOLOR": "1"}
+        shell = ["bash", "-ec", f"exec 2>&1\n{command}"]
+        done = subprocess.run(shell, cwd=self._jobs.project, env=variables, input="", capture_output=True, text=True, check=False)
+        assert (done.returncode == 0) == succeeds, done.stdout[-6000:]
+        assert CANARY not in done.stdout
+        return done.stdout
+
+
+@pytest.fixture(scope="module")
+def laptop(env: Environment, jobs: Jobs) -> Laptop:
+    return Laptop(env, jobs)
+
+
+def guide_commands() -> list[str]:
+    page = (PROJECT / "docs/guide/move-from-ansible-vault.md").read_text(encoding="utf-8")
+    section = page.partition("## Replace a vault file")[2].partition("\n## ")[0]
+    return [text.strip() for language, text in FENCE.findall(section) if language == "sh"]
+
+
+def test_lookup_without_a_certificate_says_how_to_get_one(laptop: Laptop) -> None:
+    laptop.run("ansible-playbook -i inventory read.yml")
+    printed = laptop.run("""ansible -i inventory web0 -m debug -a "msg={{ lookup('holdfast.sso.config', 'billing/main') }}" """, succeeds=False)
+    assert "holdfast.sso.issue_certificate" in printed and "sso_lookup_certificate" in printed
+
+
+def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop: Laptop) -> None:
+    issue, name, store, replace = guide_commands()
+    laptop.run(f"{issue}\n{name}")
+    assert "billing/main: pin would be added" in laptop.run(f"{store} --check")
+    assert env.request("m1", "GET", "/v1/applications/billing")[0] == 404
+    assert "\n".join(replace.splitlines()[1:-1]) in laptop.run(store)
+    assert env.api("m2", "GET", "/v1/applications/billing/config/main?reveal=true")["properties"] == SECRETS
+    laptop.run(f"{replace}\nansible-playbook -i inventory read.yml")
+    assert not re.search(r"changed=[1-9]", laptop.run(store))
+
+
+def test_import_refuses_values_that_it_would_change(jobs: Jobs, laptop: Laptop) -> None:
+    inline = "".join(f"  {line}\n" for line in laptop.vault.encrypt(f"{CANARY}{{{{ x").decode().splitlines())
+    (laptop.inventory / "group_vars/web/more.yml").write_text(f"inline_pin: !vault |\n{inline}")
+    broken = f"bad_name: '{CANARY}{{{{ inventory_hostname }}}}'\nbad_number: 0470\nbad_template: '{CANARY}{{{{'\n"
+    (jobs.project / "bad.yml").write_bytes(laptop.vault.encrypt(broken))
+    store = "ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing"
+    printed = laptop.run(f"{store} -e sso_prefix=bad_ -e @bad.yml", succeeds=False)
+    assert all(each in printed for each in ("bad_name differs between the hosts", "bad_number is a number", "cannot evaluate bad_template"))
+    assert "billing/main has other values in pin" in laptop.run(f"{store} -e sso_prefix=inline_", succeeds=False)
+    assert "billing/inline: inline_pin is added" in laptop.run(f"{store} -e sso_variables=inline_pin -e sso_config=inline")
+
+
+def test_twenty_forks_generate_one_value(env: Environment, jobs: Jobs, laptop: Laptop) -> None:
+    config = {"application": "billing", "name": "db", "properties": {"pin": CANARY}, "generate": ["db_password"], "merge": True}
+    digest = "{{ lookup('holdfast.sso.config', 'billing/db', field='db_password') | hash('sha256') }}"
+    tasks = [
+        {"holdfast.sso.application_config": config, "delegate_to": "{{ groups.sso_servers[groups.web.index(inventory_hostname) % 3] }}"},
+        {"ansible.builtin.debug": {"msg": f"digest {digest}"}},
+    ]
+    jobs.write("generate.yml", [{"hosts": "web", "gather_facts": False, "strategy": "free", "tasks": tasks}])
+    printed = laptop.run("ansible-playbook -i inventory generate.yml --forks 20")
+    stored = env.api("m1", "GET", "/v1/applications/billing/config/db?reveal=true")
+    password = stored["properties"]["db_password"]
+    assert re.findall(r"digest (\w{64})", printed) == [hashlib.sha256(password.encode()).hexdigest()] * 20
+    assert (stored["version"], printed.count("changed=1 "), password in printed) == (1, 1, False)
+
+
+def test_job_reads_while_the_first_server_has_no_power(env: Environment, jobs: Jobs, laptop: Laptop, report: Report) -> None:
+    """The job has only the credential, with its encrypted key. Five hosts run five tasks, each with a lookup."""
+    folder = jobs.control_dir / "programs/ansible.example.com"
+    inputs = {name: (folder / file).read_text() for name, file in (("certificate", "client.pem"), ("key", "client.key"), ("ca", "ca.pem"))}
+    assert inputs["key"].startswith("$ANSIBLE_VAULT;")
+    arguments = ["-vvv", "--diff", *jobs.inject_credential(PROJECT / "samples/awx-credential-type.yml", inputs)]
+    jobs.inventories = [laptop.inventory]
+    first = re.findall(r"first:(\w+)", laptop.run("ansible -i inventory web0 -m debug -a 'msg=first:{{groups.sso_servers[0]}}'"))[0]
+    before = jobs.run("read", *arguments, has_volume=False)
+    env.power("off", first)
+    try:
+        during = jobs.run("read", *arguments, has_volume=False)
+    finally:
+        env.boot(first)
+    report.seconds("lookups_with_all_servers", before.seconds)
+    report.seconds("lookups_cost_of_a_dead_server", during.seconds - before.seconds, target=3)
+    left = [path.read_bytes() for path in jobs.private.rglob("*") if path.is_file()]
+    assert [text for text in (CANARY.encode(), b"PRIVATE KEY-----") if any(text in content for content in left)] == []

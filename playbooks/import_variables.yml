@@ -1,0 +1,23 @@
+---
+# ansible-playbook holdfast.sso.import_variables -i INVENTORY -e sso_application=NAME -e sso_prefix=PREFIX [--check] [--diff]
+# Stores variables of the inventory in a configuration, and prints the lookups that replace them (docs/guide/move-from-ansible-vault.md).
+# It overwrites no stored value, and changes no file of the inventory.
+- name: Import variables
+  hosts: "{{ sso_store_host | default('sso_servers') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars:
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  tasks:
+    - name: Find the servers that answer
+      ansible.builtin.include_role:
+        name: holdfast.sso.server
+        tasks_from: state/ask_servers
+        public: true
+
+    - name: Import variables
+      ansible.builtin.include_role:
+        name: holdfast.sso.server
+        tasks_from: import_variables
+      when: inventory_hostname == _sso_summary.answering | first | default(ansible_play_hosts_all | first)
