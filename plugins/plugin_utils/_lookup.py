@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import functools
 import os
@@ -28,7 +29,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate i
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import FailureLog, list_endpoints
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
@@ -48,9 +48,12 @@ def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], giv
     if given.get("socket"):  # it says more than a variable of the inventory
         known.pop("sso_lookup_certificate", None)
     lookup.set_options(var_options=known, direct=given)
-    errors = misspelled_name_errors(given, lookup.get_options().keys() - {"_terms"}, "the option ")
-    if errors:
-        raise AnsibleLookupError("; ".join(errors))
+    options = lookup.get_options().keys() - {"_terms"}
+    if given.keys() - options:
+        # Ansible compiles each imported file again for each task and host.
+        from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
+
+        raise AnsibleLookupError("; ".join(misspelled_name_errors(given, options, "the option ")))
 
 
 def flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
@@ -87,15 +90,30 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
 def environment_variables(variables: t.Mapping[str, t.Any], fallback: t.Callable[[str], t.Any]) -> t.Callable[[str], t.Any]:
     """The variables as issue_certificate.yml has seen them: those of the first SSO server. Other hosts may be in another inventory."""
     servers = variables.get("groups", {}).get("sso_servers")
-    of_server = functools.cache(lambda: variables["hostvars"][servers[0]] if servers else {})
+    of_server = functools.cache(lambda: _find_hostvars(variables)[servers[0]] if servers else {})
     return lambda name: of_server().get(name) or fallback(name)
 
 
 def remote_reader(paths: CertificateFiles, servers: t.Sequence[str], variables: t.Mapping[str, t.Any], loader: DataLoader) -> RemoteReader:
     if paths not in _tls_contexts:
         _tls_contexts[paths] = load_tls_context(paths, ControlNodeFiles(AnsibleVault(loader)))
-    endpoints = list_endpoints([each.strip() for each in servers], variables.get("groups", {}), variables.get("hostvars", {}))
+    endpoints = list_endpoints([each.strip() for each in servers], variables.get("groups", {}), _find_hostvars(variables))
     return RemoteReader(_tls_contexts[paths], endpoints, FailureLog(C.DEFAULT_LOCAL_TMP))
+
+
+def _find_hostvars(variables: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+    """Ansible evaluates `hostvars[HOST].password` without `hostvars`, and only a private API leads to them from there.
+
+    Outside of a task, that fails too. The servers then have no variables, and are reached by their names.
+    """
+    if "hostvars" in variables:
+        return variables["hostvars"]
+    try:
+        from ansible._internal._task import TaskContext
+
+        return TaskContext.current().task.get_variable_manager()._hostvars
+    except (ImportError, AttributeError, ReferenceError):
+        return collections.defaultdict(dict)
 
 
 def _socket_client(path: str) -> SsodClient:

@@ -10,9 +10,12 @@ import contextlib
 import datetime
 import http.server
 import json
+import os
 import pathlib
 import socket
 import ssl
+import subprocess
+import sys
 import threading
 import typing as t
 
@@ -59,7 +62,7 @@ class Site:
                 asked.append(name)
                 self.send_response(status)
                 self.end_headers()
-                self.wfile.write(json.dumps({"detail": f"{name} says {status}"}).encode())
+                self.wfile.write(json.dumps({"detail": f"{name} says {status}", "properties": {"server": name}}).encode())
 
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.root / "ca.pem")
         context.verify_mode = ssl.CERT_REQUIRED
@@ -118,6 +121,20 @@ def test_error_names_the_reason_of_each_server(site: Site) -> None:
     assert unavailable == f"m1 (127.0.0.1:{site.hostvars['m1']['sso_port']}): m1 says 503"
     assert "its certificate is not accepted: Hostname mismatch" in wrong_name
     assert site.asked == ["m1"]
+
+
+def test_lookup_finds_the_servers_when_it_is_read_through_hostvars(site: Site) -> None:
+    site.add_server("m1", 200)
+    web = {"sso_lookup_certificate": str(site.root), "server": "{{ lookup('holdfast.sso.config', 'billing/db', field='server') }}"}
+    (site.root / "hosts.yml").write_text(json.dumps({"sso_servers": {"hosts": site.hostvars}, "web": {"hosts": {"web1": web}}}))
+    (site.root / "password").write_text("password")
+    (site.root / "ansible_collections/holdfast").mkdir(parents=True)
+    (site.root / "ansible_collections/holdfast/sso").symlink_to(pathlib.Path(__file__).resolve().parents[4])
+    variables = {"PATH": os.defpath, "LC_ALL": "C.UTF-8", "HOME": str(site.root), "ANSIBLE_COLLECTIONS_PATH": str(site.root)}
+    command = [sys.executable, "-m", "ansible", "adhoc", "localhost", "-i", "hosts.yml", "--vault-password-file", "password"]
+    command += ["-m", "debug", "-a", "msg='read from {{ hostvars.web1.server }}'"]
+    done = subprocess.run(command, cwd=site.root, env=variables, input="", capture_output=True, text=True, check=False)
+    assert "read from m1" in done.stdout, done.stdout + done.stderr
 
 
 def test_wrong_files_are_named(site: Site) -> None:
