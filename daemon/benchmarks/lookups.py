@@ -25,6 +25,10 @@ PLAYS = {
     "write a file with five secrets": [
         {"ansible.builtin.template": {"src": "app.conf.j2", "dest": "{{ playbook_dir }}/{{ inventory_hostname }}.conf"}}
     ],
+    "five tasks that write one secret each": [
+        {"ansible.builtin.lineinfile": {"path": "{{ inventory_hostname }}.conf", "line": f"{{{{ {name} }}}}", "create": True}}
+        for name in NAMES
+    ],
     "five tasks that only check one secret each": [{"ansible.builtin.assert": {"that": f"{name} == '{name}'"}} for name in NAMES],
 }
 
