@@ -19,7 +19,7 @@ description:
   - Creates, replaces or deletes one configuration of an affiliate application. Its values are encrypted under the master secret.
   - The server compares the values and returns the names of the changed fields. It never returns a value, not even in check mode.
   - If somebody else writes the same configuration at the same time, the task does not overwrite it. With O(merge), both changes are kept.
-  - The task warns when it removes a masked field, and when it overwrites a rollback.
+  - The task warns when it removes a masked field, when it overwrites a rollback, and when it generates a field that was removed.
 extends_documentation_fragment:
   - holdfast.sso._ssod
   - holdfast.sso._ssod.attributes
@@ -240,6 +240,7 @@ class ConfigChange:
                 raise
         with contextlib.suppress(SsodError):  # the change is made, and servers before 0.2.0 have no history
             self._warn_of_losses(response["changes"])
+            self._warn_of_second_values(rules.keys() & response["changes"]["added"])
         return plan_config_write(self.before, response, body or {}), response["changes"]
 
     def _put(self, body: Fields | None, *, dry_run: bool) -> Fields:
@@ -266,6 +267,17 @@ class ConfigChange:
                     f"this task overwrites the rollback of {entry} that {written['caller']} made at {written['time']}. To keep a rollback, change"
                     f" the values in the task, or set update: on_create.{undo}"
                 )
+
+    def _warn_of_second_values(self, generated: t.Collection[str]) -> None:
+        """A target may still expect the value of a field that was removed by accident."""
+        versions = self._module.api.get(*self._address, "history")["versions"] if generated and self.before["state"] == "present" else []
+        for newer, older in zip(versions, versions[1:]):
+            if older["state"] == "kept" and (removed := sorted(set(generated).intersection((newer["written"] or {}).get("removed", ())))):
+                self._module.warn(
+                    f"this task generates a new value for {', '.join(removed)}, which version {newer['version']} has removed. If the old one is in use:"
+                    f" ssoctl config rollback {self._application} {self._name} --to {older['version']}"
+                )
+                return
 
 
 def main() -> None:

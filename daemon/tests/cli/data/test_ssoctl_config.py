@@ -352,8 +352,18 @@ def test_account_with_a_single_backslash_is_refused_before_it_is_sent(config_sso
 
 def test_generate_sends_a_rule_and_says_which_fields_keep_their_value(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     config_ssod.answers[f"PUT {PATH}"] = {"version": 4, "changes": {"added": ["pin"], "changed": [], "removed": []}}
+    written = {"time": "2026-11-23T12:00:00Z", "application": "billing", "kind": "config", "name": "db", "server": "m1"}
+    removal = {"caller": "user:anna", "action": "change", "version": 3, "restored": None, "fields": ["pin"], "removed": ["pin"]}
+    versions = [{"version": 3, "written": written | removal}, {"version": 2, "written": None}]
+    config_ssod.answers[f"GET {PATH}/history"] = {
+        "application": "billing",
+        "name": "db",
+        "limits": {"versions": 10, "days": 90},
+        "versions": [each | {"state": "kept", "deleted": None, "destroyed": None} for each in versions],
+    }
     result = ssoctl("config", "put", "billing", "db", "--generate", "password", "--generate", "pin", "--length", "6")
-    assert config_ssod.requests[-1].body == {
+    assert "for pin, which version 3 has removed. If the old one is in use: ssoctl config rollback billing db --to 2" in result.err
+    assert config_ssod.requests[-2].body == {
         "properties": {},
         "merge": True,
         "generate": {"password": {"length": 6}, "pin": {"length": 6}},

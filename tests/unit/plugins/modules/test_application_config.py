@@ -248,3 +248,15 @@ def test_task_warns_of_a_removed_masked_field_and_an_overwritten_rollback(rig: R
 def test_server_without_a_history_gets_its_write(rig: Rig, ssod: FakeSsod) -> None:
     ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Undescribed(Problem(404, "no-such-path"), "ssod 0.1.0")
     assert rig.run("application_config", **GATEWAY, properties={"host": "h"}).changed
+
+
+@pytest.mark.usefixtures("gateway")
+@pytest.mark.parametrize("state", ["kept", "destroyed"])
+def test_task_warns_if_the_history_has_a_value_for_a_generated_field(rig: Rig, ssod: FakeSsod, state: str) -> None:
+    written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
+    written |= {"action": "change", "version": 2, "restored": None, "fields": ["port"], "removed": ["port"]}
+    versions = [{"version": 2, "state": "current", "written": written}, {"version": 1, "state": state, "written": None}]
+    history = {**ssod.get_config_history("payroll", "gateway"), "versions": [{**each, "deleted": None, "destroyed": None} for each in versions]}
+    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = history
+    warnings = str(rig.run("application_config", **GATEWAY, generate=["port"]).get("warnings"))
+    assert ("ssoctl config rollback payroll gateway --to 1" in warnings) == (state == "kept")

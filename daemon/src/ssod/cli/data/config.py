@@ -23,7 +23,7 @@ from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.field_values import read_file_value, read_piped_value
-from ssod.cli.data.generation import explaining_old_server, generation_rules
+from ssod.cli.data.generation import explaining_old_server, generation_rules, warn_of_second_values
 from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Application, Config, Configs, ConfigWritten
@@ -180,6 +180,8 @@ def put(  # noqa: PLR0913  the parameters are the flags
         response = client.send_change(
             "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
         )
+    if (generated := rules.keys() & response.document.changes.added) and response.document.version > 1:
+        warn_of_second_values(client, application, name, generated)
     if as_json:
         print_indented_json(response.raw)
     else:

@@ -1,9 +1,13 @@
-"""Turns the flags for generated values into a request."""
+"""What `config put --generate` sends, and what it says about the answer."""
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from itertools import pairwise
 
-from ssod.cli.common.errors import ProblemError, UsageError
+from ssod.cli.common.client import SsodClient, api_path
+from ssod.cli.common.errors import CliError, ProblemError, UsageError
+from ssod.cli.common.output import warn
+from ssod.schemas.history import History
 
 # Servers before 0.3.0 refuse the member with these words, and with no problem of its own.
 _REFUSAL_OF_OLD_SERVER = "generate is not known here"
@@ -24,3 +28,16 @@ def explaining_old_server() -> Iterator[None]:
         if _REFUSAL_OF_OLD_SERVER in error.message:
             error.next_step = "this server is too old to generate values: upgrade it to 0.3.0 or later, with site.yml"
         raise
+
+
+def warn_of_second_values(client: SsodClient, application: str, name: str, generated: set[str]) -> None:
+    """A target may still expect the value of a field that was removed by accident."""
+    with suppress(CliError):  # the change is made
+        history = client.get(api_path("applications", application, "config", name, "history"), History).document
+        for newer, older in pairwise(history.versions):
+            if older.state == "kept" and newer.written and (removed := sorted(generated.intersection(newer.written.removed))):
+                warn(
+                    f"this generates a new value for {', '.join(removed)}, which version {newer.version} has removed. If the old"
+                    f" one is in use: ssoctl config rollback {application} {name} --to {older.version}"
+                )
+                return
