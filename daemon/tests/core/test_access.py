@@ -178,3 +178,11 @@ def test_certificate_names_are_case_insensitive(granted: str, shown: str) -> Non
     caller = Caller(f"certificate:{shown}", frozenset({f"certificate:{shown}"}))
     assert effective_roles(caller, RoleGrants(), users=(f"certificate:{granted}",)) == {Role.APPLICATION_USER}
     assert effective_roles(Caller("user:a", frozenset({"user:a"})), RoleGrants(), users=("user:A",)) == frozenset()
+
+
+def test_refused_certificate_is_told_the_command_that_gives_it_access() -> None:
+    bob = Caller("certificate:bob", frozenset())
+    for act, is_enough in (("read configuration", True), ("change configuration", False)):
+        with pytest.raises(Forbidden) as refusal:
+            require_right(act, bob, frozenset(), "application billing")
+        assert ("ssoctl application users billing --add certificate:bob" in refusal.value.next_step) == is_enough

@@ -203,7 +203,7 @@ class PolicyCache:
         if cached is None:
             raise ApplicationNotFound(
                 f"there is no application {name!r}",
-                next_step="see `ssoctl application list`; if it is there, its deletion is not complete: delete it again",
+                next_step="check the name with `ssoctl application list`. If the list has it, its deletion was interrupted: repeat it",
             )
         return cached
 

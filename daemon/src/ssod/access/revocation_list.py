@@ -32,7 +32,8 @@ class RevocationList:
         if revocation is not None:
             raise CertificateRevoked(
                 f"the certificate of {revocation.name} has been revoked since {revocation.revoked_at:%Y-%m-%dT%H:%M:%SZ}",
-                next_step="to bring this server back, run add_server.yml, which gives it a new certificate",
+                next_step="a server gets a new certificate from add_server.yml. For a program or a person, delete its folder on the"
+                " control node, and run issue_certificate.yml",
             )
 
     def _merge_revocations(self) -> None:

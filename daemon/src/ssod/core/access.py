@@ -178,9 +178,12 @@ def require_right(right: str, caller: Caller, caller_roles: frozenset[Role], sub
     if caller_roles & allowed:
         return
     needed = ", ".join(role for role in Role if role in allowed)
+    next_step = "ask an SSO administrator for a group that has this role; root has no special rights"
+    if Role.APPLICATION_USER in allowed and subject.startswith("application ") and caller.name.startswith("certificate:"):
+        next_step = f"ask an administrator to run `ssoctl application users {subject.partition(' ')[2]} --add {caller.name}`"
     raise Forbidden(
         f"{caller.name} may not {right}{f' of {subject}' if subject else ''}: that requires one of {needed}",
-        next_step="ask an SSO administrator for a group that has this role; root has no special rights",
+        next_step=next_step,
         act=right,
         subject=subject,
     )

@@ -181,7 +181,7 @@ def require_declared_fields(application: Application, fields: Iterable[str]) -> 
         raise InvalidValue(
             f"application {name} has no field {', '.join(unknown)}",
             next_step=f"add the field to `fields` in the output of `ssoctl application show {name} --json`, and give that to"
-            f" `ssoctl application put {name} FILE`",
+            f' `ssoctl application put {name} FILE`. A field for a secret needs "masked": true',
         )
 
 
