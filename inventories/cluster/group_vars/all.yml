@@ -15,6 +15,3 @@ sso_fence_parameters:
   password_script: /etc/holdfast/fence-password
   systems_uri: /redfish/v1/Systems/1
   ssl_secure: "1"
-
-# Use the Python that Ansible finds on each host, without a warning.
-ansible_python_interpreter: auto_silent

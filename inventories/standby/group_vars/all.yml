@@ -4,6 +4,3 @@ sso_environment: standby
 
 # A standby takes over from a lost master by itself. With "manual", you run promote_master.yml.
 sso_promotion: automatic
-
-# Use the Python that Ansible finds on each host, without a warning.
-ansible_python_interpreter: auto_silent
