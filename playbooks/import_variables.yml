@@ -3,13 +3,23 @@
 # Stores variables of the inventory in a configuration, and prints the lookups that replace them (docs/guide/move-from-ansible-vault.md).
 # It overwrites no stored value, and changes no file of the inventory.
 - name: Import variables
-  hosts: "{{ sso_store_host | default('sso_servers') }}"
+  hosts: "{{ sso_store_host | default('sso_servers' if groups['sso_servers'] | default([]) else 'localhost') }}"
   become: true
   strategy: linear
   gather_facts: false
   vars:
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
+    - name: Refuse an inventory without SSO servers
+      holdfast.sso.refuse:
+        reasons: "the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i"
+      when: not groups['sso_servers'] | default([])
+
+    - name: Warn of misspelled variables
+      holdfast.sso.role_variables:
+        hosts: []
+      run_once: true
+
     - name: Find the servers that answer
       ansible.builtin.include_role:
         name: holdfast.sso.server

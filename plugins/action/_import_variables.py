@@ -13,7 +13,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates imp
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import environment_variables, remote_reader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import environment_variables, find_endpoints, remote_reader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import CertificateFiles, find_certificate_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import (
@@ -49,7 +49,7 @@ class ActionModule(ControlNodeAction):
         self._variables = next(owners, {})
         try:
             certificate = self._find_certificate()
-            reader = certificate and remote_reader(certificate, self._lookup_servers(), self._task_vars, self._loader)
+            reader = certificate and remote_reader(certificate, find_endpoints(self._lookup_servers(), self._task_vars), self._loader)
         except SsodError as error:
             return refusal([error.full_message()], NOTHING_CHANGED)
         user = _principal(files.read(certificate.certificate)) if certificate else f"user:{options['caller']}"
@@ -65,8 +65,6 @@ class ActionModule(ControlNodeAction):
                 if any(stored.get(field) != value for field, value in found.values.items()):
                     raise SsodError("version-conflict", "they get other values", "run this again")
             except SsodError as error:
-                if error.problem == "forbidden":
-                    error.next_step = f"on an SSO server, run `ssoctl application users {application} --add {user}`. Then run this again"
                 return {**result, "failed": True, "msg": f"The values are stored, but lookups do not work yet: {error.full_message()}"}
         for warning in own_secret_warnings(found.fields) + ([] if reader else [NO_CERTIFICATE]):
             Display().warning(warning)

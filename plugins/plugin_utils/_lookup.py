@@ -28,7 +28,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate i
     load_tls_context,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import FailureLog, list_endpoints
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Endpoint, FailureLog, list_endpoints
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
@@ -78,8 +78,9 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
 
     try:
         if certificate := lookup.get_option("certificate"):
+            endpoints = find_endpoints(lookup.get_option("servers") or (), variables)  # first, because the inventory says where the certificate is
             paths = find_certificate_files(certificate, lookup.get_option("key"), lookup.get_option("ca"), environment_variables(variables, variable))
-            yield remote_reader(paths, lookup.get_option("servers") or (), variables, lookup._loader)
+            yield remote_reader(paths, endpoints, lookup._loader)
         else:
             yield _socket_client(lookup.get_option("socket"))
     except SsodError as error:
@@ -94,10 +95,13 @@ def environment_variables(variables: t.Mapping[str, t.Any], fallback: t.Callable
     return lambda name: of_server().get(name) or fallback(name)
 
 
-def remote_reader(paths: CertificateFiles, servers: t.Sequence[str], variables: t.Mapping[str, t.Any], loader: DataLoader) -> RemoteReader:
+def find_endpoints(servers: t.Sequence[str], variables: t.Mapping[str, t.Any]) -> list[Endpoint]:
+    return list_endpoints([each.strip() for each in servers], variables.get("groups", {}), _find_hostvars(variables))
+
+
+def remote_reader(paths: CertificateFiles, endpoints: t.Sequence[Endpoint], loader: DataLoader) -> RemoteReader:
     if paths not in _tls_contexts:
         _tls_contexts[paths] = load_tls_context(paths, ControlNodeFiles(AnsibleVault(loader)))
-    endpoints = list_endpoints([each.strip() for each in servers], variables.get("groups", {}), _find_hostvars(variables))
     return RemoteReader(_tls_contexts[paths], endpoints, FailureLog(C.DEFAULT_LOCAL_TMP))
 
 

@@ -72,7 +72,7 @@ def _read_value(name: str, hosts: t.Mapping[str, t.Mapping[str, t.Any]]) -> tupl
             )
         if not isinstance(value, str):
             kind = "empty" if value is None else "a dictionary" if isinstance(value, dict) else "a list" if isinstance(value, list) else ""
-            advice = "give each value a variable of its own" if kind.startswith("a ") else "put its value in quotes"
+            advice = "give each value a variable of its own" if kind.startswith("a ") else "put its value in quotes (where you need a number, add `| int`)"
             return "", f"{name} is {kind or 'a number, a boolean or a date'}, and not text. Next: {advice}, or leave it out"
         if len(value) > MAX_VALUE_LENGTH or re.search("[\ud800-\udfff]", value):
             return "", f"{name} is binary, or has more than {MAX_VALUE_LENGTH:,} characters. Next: encode it with b64encode, or leave it out"

@@ -93,13 +93,20 @@ def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop
     assert not re.search(r"changed=[1-9]", laptop.run(store))
 
 
+def test_inventory_without_the_servers_is_named(laptop: Laptop) -> None:
+    """Ansible alone would skip a play without hosts, and a script would go on to replace the vault file."""
+    for playbook in ("holdfast.sso.issue_certificate", "holdfast.sso.import_variables", "read.yml"):
+        assert "with a second -i" in laptop.run(f"ansible-playbook -i inventory/web.yml {playbook}", succeeds=False)
+
+
 def test_import_refuses_values_that_it_would_change(jobs: Jobs, laptop: Laptop) -> None:
     inline = "".join(f"  {line}\n" for line in laptop.vault.encrypt(f"{CANARY}{{{{ x").decode().splitlines())
     (laptop.inventory / "group_vars/web/more.yml").write_text(f"inline_pin: !vault |\n{inline}")
     broken = f"bad_name: '{CANARY}{{{{ inventory_hostname }}}}'\nbad_number: 0470\nbad_template: '{CANARY}{{{{'\n"
     (jobs.project / "bad.yml").write_bytes(laptop.vault.encrypt(broken))
     store = "ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing"
-    printed = laptop.run(f"{store} -e sso_prefix=bad_ -e @bad.yml", succeeds=False)
+    printed = laptop.run(f"{store} -e sso_prefix=bad_ -e @bad.yml -e sso_confg=x", succeeds=False)
+    assert "did you mean sso_config?" in printed
     assert all(each in printed for each in ("bad_name differs between the hosts", "bad_number is a number", "cannot evaluate bad_template"))
     assert "billing/main has other values in pin" in laptop.run(f"{store} -e sso_prefix=inline_", succeeds=False)
     assert "billing/inline: inline_pin is added" in laptop.run(f"{store} -e sso_variables=inline_pin -e sso_config=inline")
