@@ -7,9 +7,11 @@ if HOLDFAST_FAULT_RUNS is set.
 from __future__ import annotations
 
 import os
+import signal
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -50,3 +52,9 @@ def wait_for(condition: Callable[[], T], what: str, seconds: float = LIMIT, *, t
             raise AssertionError(f"not within {seconds} s: {what}")
         # Pause for longer than a check takes, to leave CPU time for the work that the test waits for.
         time.sleep(min(max(0.02, 3 * (time.monotonic() - checked)), 0.2))  # between two checks of the condition
+
+
+def press_ctrl_c(pid: int) -> None:
+    """Wait until the process sleeps. If a signal comes just before a blocking call, Python handles it only after that call."""
+    wait_for(lambda: Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "S", "the process waits for its answer")
+    os.kill(pid, signal.SIGINT)

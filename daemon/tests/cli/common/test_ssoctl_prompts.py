@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import signal
 import subprocess
 import threading
 from pathlib import Path
@@ -11,7 +10,7 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok
 from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import ABOUT, ACTIVATED, BACKUP, PASSPHRASE, VERIFY, master_document, status_document, verify_backup
-from waiting import LIMIT
+from waiting import LIMIT, press_ctrl_c
 
 
 @pytest.mark.parametrize(("answer", "code", "request_count"), [("y\n", 0, 1), ("n\n", 1, 0), ("\n", 1, 0), ("\x04", 1, 0)])
@@ -75,7 +74,7 @@ def test_ctrl_c_during_a_change_reports_a_possible_change(fake: FakeSsod, ssoctl
         ssoctl.command("master", "activate"), env=ssoctl.environment, stderr=subprocess.PIPE, text=True
     ) as process:
         assert arrived.wait(LIMIT)
-        process.send_signal(signal.SIGINT)
+        press_ctrl_c(process.pid)
         _, err = process.communicate(timeout=LIMIT)
         answer.set()
     assert process.returncode == 130

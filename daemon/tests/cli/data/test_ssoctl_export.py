@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import signal
 import stat
 import subprocess
 import tracemalloc
@@ -17,6 +16,7 @@ import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT
+from waiting import press_ctrl_c
 
 from ssod.cli.formats.csv_reader import InputLineError
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
@@ -213,7 +213,7 @@ def test_import_reports_its_progress_if_interrupted(import_ssod: FakeSsod, ssoct
 
     def interrupt(request: Request) -> Reply:
         if len(import_ssod.requests) == 3:
-            process.send_signal(signal.SIGINT)
+            press_ctrl_c(process.pid)
             process.wait(60)
         reply: Reply = taken(request)
         return reply

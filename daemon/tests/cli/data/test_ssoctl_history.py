@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import signal
 import subprocess
 import threading
 from datetime import UTC, datetime
@@ -12,7 +11,7 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import APPLICATION
-from waiting import LIMIT
+from waiting import LIMIT, press_ctrl_c
 
 from ssod.cli.common.durations import parse_past_time
 from ssod.cli.common.errors import UsageError
@@ -111,7 +110,7 @@ def test_interrupted_rollback_says_how_to_continue_with_the_absolute_time(fake: 
     command = ssoctl.command("application", "rollback", "billing", "--to", "30m", "--yes")
     with subprocess.Popen(command, env=ssoctl.environment, stderr=subprocess.PIPE, text=True) as process:
         assert waiting.wait(LIMIT)
-        process.send_signal(signal.SIGINT)
+        press_ctrl_c(process.pid)
         told = process.communicate(timeout=LIMIT)[1]
     ended.set()
     assert (process.returncode, told.count("- done: ")) == (130, 1)

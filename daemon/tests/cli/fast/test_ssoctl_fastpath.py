@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import json
 import os
-import signal
 import subprocess
 import sys
 import threading
@@ -16,7 +15,7 @@ import forked
 import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
-from waiting import LIMIT
+from waiting import LIMIT, press_ctrl_c
 
 from ssod.cli.fast.fastpath import DEFAULT_SOCKET, FAST_COMMANDS, FastCommand, match_fast_command
 
@@ -163,7 +162,7 @@ def test_ctrl_c_while_fitness_waits_says_what_to_do(fake: FakeSsod, ssoctl: Ssoc
     command = ssoctl.command("master", "fitness")
     with subprocess.Popen(command, env=ssoctl.environment, stderr=subprocess.PIPE, text=True) as process:
         assert arrived.wait(LIMIT)
-        process.send_signal(signal.SIGINT)
+        press_ctrl_c(process.pid)
         _, err = process.communicate(timeout=LIMIT)
         answer.set()
     assert (process.returncode, err) == (130, "\nssoctl: interrupted\n  next: see `systemctl status ssod`\n")
