@@ -20,6 +20,13 @@
         hosts: []
       run_once: true
 
+    - name: Refuse to continue while another run changes the environment
+      ansible.builtin.import_role:
+        name: holdfast.sso.pki
+        tasks_from: lock
+        public: false
+        rolespec_validate: false  # this playbook uses no other variable of the role
+
     - name: Find the servers that answer
       ansible.builtin.include_role:
         name: holdfast.sso.server
