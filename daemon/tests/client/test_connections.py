@@ -130,6 +130,11 @@ ENCRYPT = ("encrypt", ("a", "c", b""))
 REDEEM = ("redeem_ticket", ("a", "hft1.x"))
 
 
+def test_client_connects_again_after_an_answer_that_ends_the_connection(server: ScriptedServer, call: CallRunner) -> None:
+    server.script = [[http(OK, headers="Connection: close\r\n")], [http(OK)]]
+    assert call(server, [ENCRYPT, ENCRYPT]) == ["hf1.x", "hf1.x"]
+
+
 def test_client_sends_all_requests_on_one_connection(server: ScriptedServer, call: CallRunner) -> None:
     """The connection is opened with the first request."""
     server.script = [[http(OK)] * 3]

@@ -108,7 +108,10 @@ class _Session:
             connection.endheaders(request.body)
             response = connection.getresponse()
             headers = {name.lower(): value for name, value in response.getheaders()}
-            return Response(response.status, headers, response.read())
+            body = response.read()
+            if response.will_close:  # ssod stops, or has a new certificate
+                self.close()
+            return Response(response.status, headers, body)
         except BaseException as error:
             self.close()  # otherwise, a late answer could be taken for the answer to the next request
             if isinstance(error, ConnectionError | http.client.BadStatusLine) or not isinstance(
