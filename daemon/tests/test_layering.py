@@ -45,6 +45,8 @@ PACKAGES = [
     "openbao",
     "daemon",
     "client",
+    "remote",
+    "deliveries",
     "entsso",
     "cli",
 ]
@@ -147,8 +149,14 @@ def test_cli_imports_no_internals_of_the_daemon() -> None:
     protection of its own memory, and the syncing of files.
     """
     for path in (SOURCE / "cli").rglob("*.py"):
-        assert imported_packages(path) <= {"core", "errors", "config", "audit", "entsso", "db", "schemas", "system"}, path
+        clients = {"client", "remote", "deliveries", "entsso"}
+        assert imported_packages(path) <= {"core", "errors", "config", "audit", "db", "schemas", "system", *clients}, path
         assert all(
             name.startswith(("ssod.system.memory", "ssod.system.disk")) for name in imports(path) if name.startswith("ssod.system")
         ), path
         assert "ssod.core.crypto.keyring" not in imports(path)
+
+
+def test_deliveries_import_no_internals_of_the_daemon() -> None:
+    for path in [SOURCE / "remote.py", *(SOURCE / "deliveries").glob("*.py")]:
+        assert imported_packages(path) <= {"client", "remote", "schemas", "system"}, path

@@ -33,7 +33,7 @@ class RevocationList:
             raise CertificateRevoked(
                 f"the certificate of {revocation.name} has been revoked since {revocation.revoked_at:%Y-%m-%dT%H:%M:%SZ}",
                 next_step="a server gets a new certificate from add_server.yml. For a program or a person, delete its folder on the"
-                " control node, and run issue_certificate.yml",
+                " control node, and run issue_certificate.yml. On a client, delete /etc/ssoctl/tls, and run site.yml",
             )
 
     def _merge_revocations(self) -> None:

@@ -37,6 +37,7 @@ COMMANDS_BY_HELP_PANEL = {
         "decrypt": ("data.cipher", "decrypt"),
         "ticket": ("data.credentials", "ticket_app"),
         "unit-credential": ("data.units", "app"),
+        "deliver": ("data.deliver", "app"),
     },
     "The master secret": {
         "secret": ("secret.secret", "app"),
@@ -88,7 +89,7 @@ def ssoctl(
         bool, typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and build of ssoctl.")
     ] = False,
 ) -> None:
-    """Holdfast's command-line tool. It talks to the ssod of this host over its unix socket.
+    """Holdfast's command-line tool. It talks to the ssod of this host, or on a client host to the servers in client.toml.
 
     Examples:
       ssoctl status                                  show the state of all servers

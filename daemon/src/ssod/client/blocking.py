@@ -45,8 +45,7 @@ class _Connection(http.client.HTTPConnection):
                 sock.connect(client.socket)
             else:
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                assert client.tls is not None  # noqa: S101  for the type checker: with an address, `tls` is required
-                sock = client.tls.wrap_socket(sock, server_hostname=client.server_name or address[0])
+                sock = client._start_tls(sock, address)
         except BaseException:
             sock.close()
             raise
@@ -120,6 +119,12 @@ class _Session:
                 raise
             raise unreachable(error, self._client.timeout + extra_timeout, perhaps_done=True) from None
 
+    def move_to_next_server(self) -> None:
+        servers = self._client.servers
+        if self._address is not None and len(servers) > 1:
+            self.close()
+            self._address = servers[(servers.index(self._address) + 1) % len(servers)]
+
     def close(self) -> None:
         if self._connection is not None:
             self._connection.close()
@@ -161,6 +166,10 @@ class Client:
     def close(self) -> None:
         with self._lock:
             self._session.close()
+
+    def _start_tls(self, connection: socket.socket, address: Address) -> ssl.SSLSocket:
+        assert self.tls is not None  # noqa: S101  for the type checker: with an address, `tls` is required
+        return self.tls.wrap_socket(connection, server_hostname=self.server_name or address[0])
 
     def _call(self, request: Request[T]) -> T:
         with self._lock:

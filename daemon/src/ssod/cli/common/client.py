@@ -1,11 +1,11 @@
-"""Sends HTTP requests to ssod's unix socket, and converts every problem document to an exception."""
+"""Sends HTTP requests to ssod, and converts every problem document to an exception."""
 
 import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import Generic, Protocol, TypeVar
 from urllib.parse import quote, urlencode
 
 import httptools
@@ -72,11 +72,67 @@ class _ResponseReader:
         return parser.get_status_code()
 
 
-class SsodClient:
+class Transport(Protocol):
+    def exchange(self, method: str, path: str, payload: bytes, timeout: float, step: ChangeStep | None) -> tuple[int, bytes]:
+        """The status and the body of the answer. `step` is the change that the request makes. Raises CliError."""
+
+
+class SocketTransport:
     """Opens one connection for each request, because commands are short, and ssod may restart between two requests."""
 
-    def __init__(self, path: Path, steps: ChangeStepLog) -> None:
+    def __init__(self, path: Path) -> None:
         self._path = path
+
+    def exchange(self, method: str, path: str, payload: bytes, timeout: float, step: ChangeStep | None) -> tuple[int, bytes]:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
+            connection.settimeout(timeout)
+            self._connect(connection)
+            return self._send(connection, method, path, payload, step)
+
+    def _connect(self, connection: socket.socket) -> None:
+        try:
+            connection.connect(str(self._path))
+        except (FileNotFoundError, ConnectionRefusedError, NotADirectoryError):
+            raise SsodUnreachable(
+                f"ssod cannot be reached: nothing listens on {self._path}",
+                next_step="see `systemctl status ssod`, or name its socket with --socket or SSOD_SOCKET",
+            ) from None
+        except PermissionError:
+            raise NotAllowed(
+                f"your user may not open ssod's socket {self._path}",
+                next_step="ask an SSO administrator to add you to a group that has access",
+            ) from None
+        except OSError as error:
+            if not isinstance(error, TimeoutError) and error.errno is None:
+                raise UsageError(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
+            raise SsodUnreachable(
+                f"ssod cannot be reached on {self._path}: {error.strerror or error}",
+                next_step="see `systemctl status ssod`",
+            ) from None
+
+    def _send(
+        self, connection: socket.socket, method: str, path: str, payload: bytes, step: ChangeStep | None
+    ) -> tuple[int, bytes]:
+        head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAccept: application/json\r\nContent-Length: {len(payload)}\r\n"
+        head += "Content-Type: application/json\r\n\r\n" if payload else "\r\n"
+        response = _ResponseReader()
+        try:
+            # If a body is too large, ssod answers before it has read all of it, and then closes the connection. Read that answer.
+            with suppress(BrokenPipeError, ConnectionResetError):
+                connection.sendall(head.encode() + payload)
+            status = response.read(connection)
+        except TimeoutError:
+            raise no_response_error(f"ssod on {self._path} did not answer within {connection.gettimeout():.0f} s", step) from None
+        except (OSError, httptools.HttpParserError) as error:
+            raise no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
+        if len(response.body) > MAX_RESPONSE_BYTES:
+            raise _unexpected_response_error("an answer that is too large", step)
+        return status, bytes(response.body)
+
+
+class SsodClient:
+    def __init__(self, transport: Transport, steps: ChangeStepLog) -> None:
+        self._transport = transport
         self._steps = steps
 
     def get(self, path: str, response_type: type[T]) -> Response[T]:
@@ -114,10 +170,11 @@ class SsodClient:
     def _request(
         self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: ChangeStep | None = None
     ) -> Response[T]:
-        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-            connection.settimeout(timeout)
-            self._connect(connection)
-            status, raw = self._send(connection, method, path, body, step)
+        try:
+            payload = b"" if body is None else msgspec.json.encode(body)
+        except UnicodeEncodeError:
+            raise _not_utf8_error() from None
+        status, raw = self._transport.exchange(method, path, payload, timeout, step)
         if status >= 400:
             raise parse_problem(status, raw)
         if status != 200:
@@ -126,48 +183,6 @@ class SsodClient:
             return Response(raw, decode_answer(raw, response_type))
         except MSGSPEC_DECODE_ERRORS as error:
             raise _unexpected_response_error(f"an unexpected document ({error})", step) from None
-
-    def _connect(self, connection: socket.socket) -> None:
-        try:
-            connection.connect(str(self._path))
-        except (FileNotFoundError, ConnectionRefusedError, NotADirectoryError):
-            raise SsodUnreachable(
-                f"ssod cannot be reached: nothing listens on {self._path}",
-                next_step="see `systemctl status ssod`, or name its socket with --socket or SSOD_SOCKET",
-            ) from None
-        except PermissionError:
-            raise NotAllowed(
-                f"your user may not open ssod's socket {self._path}",
-                next_step="ask an SSO administrator to add you to a group that has access",
-            ) from None
-        except OSError as error:
-            if not isinstance(error, TimeoutError) and error.errno is None:
-                raise UsageError(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
-            raise SsodUnreachable(
-                f"ssod cannot be reached on {self._path}: {error.strerror or error}",
-                next_step="see `systemctl status ssod`",
-            ) from None
-
-    def _send(self, connection: socket.socket, method: str, path: str, body: Body, step: ChangeStep | None) -> tuple[int, bytes]:
-        try:
-            payload = b"" if body is None else msgspec.json.encode(body)
-        except UnicodeEncodeError:
-            raise _not_utf8_error() from None
-        head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAccept: application/json\r\nContent-Length: {len(payload)}\r\n"
-        head += "Content-Type: application/json\r\n\r\n" if payload else "\r\n"
-        response = _ResponseReader()
-        try:
-            # If a body is too large, ssod answers before it has read all of it, and then closes the connection. Read that answer.
-            with suppress(BrokenPipeError, ConnectionResetError):
-                connection.sendall(head.encode() + payload)
-            status = response.read(connection)
-        except TimeoutError:
-            raise _no_response_error(f"ssod on {self._path} did not answer within {connection.gettimeout():.0f} s", step) from None
-        except (OSError, httptools.HttpParserError) as error:
-            raise _no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
-        if len(response.body) > MAX_RESPONSE_BYTES:
-            raise _unexpected_response_error("an answer that is too large", step)
-        return status, bytes(response.body)
 
 
 def repeat_on_conflict(attempt: Callable[[], None]) -> None:
@@ -201,10 +216,12 @@ def _not_utf8_error() -> UsageError:
     return UsageError("a name or a value is not valid UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8")
 
 
-def _no_response_error(description: str, step: ChangeStep | None) -> SsodUnreachable:
+def no_response_error(
+    description: str, step: ChangeStep | None, next_step: str = "see `systemctl status ssod`, then try again"
+) -> SsodUnreachable:
     """The error for a missing answer. ssod may have made the change, so the error names the command that shows whether it did."""
     if step is None:
-        return SsodUnreachable(description, next_step="see `systemctl status ssod`, then try again")
+        return SsodUnreachable(description, next_step=next_step)
     return SsodUnreachable(f"{description}; perhaps done: {step.description}", next_step=f"check with: {step.check_command}")
 
 

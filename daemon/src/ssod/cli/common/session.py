@@ -1,12 +1,23 @@
 """What one run of `ssoctl` passes from its global options to its commands."""
 
+import os
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
 import typer
 
-from ssod.cli.common.client import SsodClient
+from ssod.cli.common.client import SocketTransport, SsodClient, Transport
 from ssod.cli.common.steps import ChangeStepLog
+from ssod.cli.fast.fastpath import DEFAULT_SOCKET
+
+SERVER_CONFIG = "/etc/ssod/ssod.toml"
+CLIENT_CONFIG = "/etc/ssoctl/client.toml"
+CLIENT_CONFIG_VARIABLE = "SSOD_CLIENT_CONFIG"
+
+
+def client_config_path() -> Path:
+    return Path(os.environ.get(CLIENT_CONFIG_VARIABLE) or CLIENT_CONFIG)
 
 
 @dataclass(frozen=True)
@@ -16,9 +27,19 @@ class CliSession:
     socket: Path
     steps: ChangeStepLog
 
+    @cached_property
+    def transport(self) -> Transport:
+        """A client host uses TLS. An SSO server uses its socket, even if it has a client.toml for its deliveries."""
+        is_client = os.path.exists(CLIENT_CONFIG) and not os.path.exists(SERVER_CONFIG)
+        if self.socket != Path(DEFAULT_SOCKET) or not (is_client or os.environ.get(CLIENT_CONFIG_VARIABLE)):
+            return SocketTransport(self.socket)
+        from ssod.cli.common.tls_transport import TlsTransport  # slow to import, and a server does not need it
+
+        return TlsTransport(client_config_path())
+
     @property
     def client(self) -> SsodClient:
-        return SsodClient(self.socket, self.steps)
+        return SsodClient(self.transport, self.steps)
 
 
 def get_session(context: typer.Context) -> CliSession:

@@ -40,7 +40,7 @@ def adopt(context: typer.Context, yes: Yes = False, as_json: AsJson = False) -> 
     """Sign all rows that fail the check, as they are. What they grant is then valid, whoever wrote them."""
     session = get_session(context)
     # After an interruption, report one step, not one for each of thousands of pages.
-    client = SsodClient(session.socket, ChangeStepLog())
+    client = SsodClient(session.transport, ChangeStepLog())
     shown = None if yes else _show_and_confirm(client, as_json=as_json)
     if shown is not None and not shown.total and not as_json:
         return

@@ -1,0 +1,129 @@
+"""Reads and replaces a file in a directory that another user may control. It follows no link that such a user could have made."""
+
+import errno
+import grp
+import hashlib
+import os
+import pwd
+import stat
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import PurePath
+from typing import NamedTuple
+
+from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.plan import Delivery
+
+MAX_LINKS = 40
+# No delivered file is this large. The limit stops a user from filling the memory of the service.
+MAX_COMPARED_BYTES = 64 << 20
+_OPEN_DIRECTORY = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+
+
+class Permissions(NamedTuple):
+    uid: int
+    gid: int
+    mode: int
+
+
+class PresentFile(NamedTuple):
+    content: bytes
+    permissions: Permissions
+
+
+def resolve_permissions(delivery: Delivery) -> Permissions:
+    """Without a group, the file gets the primary group of its owner. Raises DeliveryError."""
+    try:
+        user = pwd.getpwuid(int(delivery.owner)) if delivery.owner.isdecimal() else pwd.getpwnam(delivery.owner)
+    except KeyError:
+        raise DeliveryError(f"this host has no user {delivery.owner}. Next: create the user, or correct `owner`") from None
+    try:
+        group = delivery.group or str(user.pw_gid)
+        return Permissions(user.pw_uid, int(group) if group.isdecimal() else grp.getgrnam(group).gr_gid, int(delivery.mode, 8))
+    except KeyError:
+        raise DeliveryError(f"this host has no group {delivery.group}. Next: create the group, or correct `group`") from None
+
+
+def read_stamp(path: str) -> str:
+    """A text that changes with the content and the permissions of a file. Empty if there is no file."""
+    try:
+        status = os.lstat(path)
+    except OSError:
+        return ""
+    return f"{status.st_size}-{status.st_mtime_ns}-{status.st_uid}-{status.st_gid}-{status.st_mode:o}"
+
+
+class Destination:
+    """A name in an open directory. Its methods raise OSError."""
+
+    def __init__(self, directory: int, name: str) -> None:
+        self._directory = directory
+        self._name = name
+        # Hidden, and without the suffix of the file, so that `include *.conf` does not read it.
+        self._staged = f".holdfast-{hashlib.sha256(name.encode()).hexdigest()[:16]}"
+
+    def read(self) -> PresentFile | None:
+        """None unless it is a regular file. A link is replaced like a missing file."""
+        try:
+            descriptor = os.open(self._name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC, dir_fd=self._directory)
+        except OSError as error:
+            if error.errno in (errno.ENOENT, errno.ELOOP, errno.ENXIO):
+                return None
+            raise
+        try:
+            status = os.fstat(descriptor)
+            if not stat.S_ISREG(status.st_mode):
+                return None
+            content = os.read(descriptor, min(status.st_size, MAX_COMPARED_BYTES))
+            return PresentFile(content, Permissions(status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode)))
+        finally:
+            os.close(descriptor)
+
+    @contextmanager
+    def replacing(self, content: bytes, permissions: Permissions) -> Iterator[None]:
+        """Write the new file before the block. Give it its name after the block, unless the block raises."""
+        self._remove_staged()
+        flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
+        try:
+            with os.fdopen(os.open(self._staged, flags, 0o600, dir_fd=self._directory), "wb") as stream:
+                stream.write(content)
+                stream.flush()
+                os.fchown(stream.fileno(), permissions.uid, permissions.gid)
+                os.fchmod(stream.fileno(), permissions.mode)
+                os.fsync(stream.fileno())
+            yield
+            os.rename(self._staged, self._name, src_dir_fd=self._directory, dst_dir_fd=self._directory)
+        except BaseException:
+            with suppress(OSError):
+                self._remove_staged()
+            raise
+        os.fsync(self._directory)
+
+    def _remove_staged(self) -> None:
+        with suppress(FileNotFoundError):
+            os.unlink(self._staged, dir_fd=self._directory)
+
+
+@contextmanager
+def open_destination(path: str) -> Iterator[Destination]:
+    """Raises DeliveryError, OSError."""
+    names, links = list(PurePath(path).parent.parts), 0
+    directory = os.open("/", _OPEN_DIRECTORY)
+    try:
+        while names:
+            name = names.pop(0)
+            status = os.lstat(name, dir_fd=directory)
+            if not stat.S_ISLNK(status.st_mode):
+                parent, directory = directory, os.open(name, _OPEN_DIRECTORY, dir_fd=directory)
+                os.close(parent)
+            elif (links := links + 1) <= MAX_LINKS and _is_trusted_link(status, os.fstat(directory)):
+                names[:0] = PurePath(os.readlink(name, dir_fd=directory)).parts
+            else:
+                raise DeliveryError(f"{name} in {path} is a link that another user can change. Next: use the real path as `dest`")
+        yield Destination(directory, PurePath(path).name)
+    finally:
+        os.close(directory)
+
+
+def _is_trusted_link(link: os.stat_result, directory: os.stat_result) -> bool:
+    return {link.st_uid, directory.st_uid} <= {0, os.geteuid()} and not directory.st_mode & (stat.S_IWGRP | stat.S_IWOTH)

@@ -1,0 +1,108 @@
+"""Follows the configurations of one application: reads all of them, and then waits for changes in a long poll."""
+
+import time
+from collections.abc import Callable, Collection
+from typing import NamedTuple, NoReturn
+from urllib.parse import urlencode
+
+import msgspec
+
+from ssod.client import Config, ConfigNotFound, HoldfastError, Problem, Unavailable
+from ssod.client.exchange import Request
+from ssod.deliveries.template import ConfigName
+from ssod.remote import RemoteClient
+from ssod.schemas.applications import Watched
+
+# A server that has lost its database learns of no change. Its answer after this time says so, and the next server is asked.
+LONG_POLL_SECONDS = 30
+# The pauses after failed attempts double from the first to the second (seconds).
+MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.5, 8.0
+
+# Each configuration, or why a server has refused it.
+Readings = dict[ConfigName, Config | str]
+
+
+class Outage(NamedTuple):
+    """No server can answer."""
+
+    reason: str
+
+
+def describe_error(error: HoldfastError) -> str:
+    if isinstance(error, Problem) and error.problem == "certificate-revoked":
+        return f"{error}. Next: take this host out of the inventory. To add it again, delete /etc/ssoctl/tls, and run site.yml"
+    if isinstance(error, Problem) and error.next_step:
+        return f"{error}. Next: {error.next_step}"
+    return str(error)
+
+
+def is_refusal(error: HoldfastError) -> bool:
+    """Whether every other server would answer the same."""
+    return isinstance(error, Problem) and not isinstance(error, Unavailable) and error.status < 500
+
+
+def watch_request(application: str, cursor: str | None) -> Request[Watched]:
+    """Without a cursor, the server answers at once with the present one."""
+    query = {"application": application} | ({} if cursor is None else {"after": cursor, "wait": str(LONG_POLL_SECONDS)})
+    return Request("GET", f"/v1/watch?{urlencode(query)}", lambda document: msgspec.convert(document, Watched))
+
+
+class Follower:
+    def __init__(
+        self, client: RemoteClient, application: str, names: Collection[str], publish: Callable[[Readings | Outage], None]
+    ) -> None:
+        self._client = client
+        self._application = application
+        self._names = names
+        self._publish = publish
+        self._pause = MIN_RETRY_SECONDS
+
+    def run(self) -> NoReturn:
+        while True:
+            started = time.monotonic()
+            try:
+                self._follow()
+                # Two servers that each refuse a part of the requests must not keep this loop busy.
+                time.sleep(max(0.0, started + MIN_RETRY_SECONDS - time.monotonic()))
+            except HoldfastError as error:
+                if is_refusal(error):
+                    self._publish({ConfigName(self._application, name): describe_error(error) for name in self._names})
+                else:
+                    self._publish(Outage(describe_error(error)))
+                    self._client.move_to_next_server()
+                time.sleep(self._pause)  # nothing reports that a server or a right is back
+                self._pause = min(self._pause * 2, MAX_RETRY_SECONDS)
+
+    def _follow(self) -> None:
+        """Returns if changes may have been missed, for example because another server has answered."""
+        for servers_left in reversed(range(len(self._client.servers))):
+            cursor = self._watch(None).cursor  # before the read, so that no change falls between the two
+            is_current = self._read(self._names)
+            if is_current or not servers_left:
+                break
+            self._client.move_to_next_server()
+        self._pause = MIN_RETRY_SECONDS
+        while not (answer := self._watch(cursor)).lost:
+            cursor = answer.cursor
+            # A change without a name is about all configurations. A change of the application may remove a field.
+            changed = {
+                each.name if each.kind == "config" else "" for each in answer.changes if each.kind in ("config", "application")
+            }
+            if not self._read([name for name in self._names if name in changed or "" in changed]):
+                return
+
+    def _watch(self, cursor: str | None) -> Watched:
+        request = watch_request(self._application, cursor)
+        return request.parse(self._client.send(request, 0 if cursor is None else LONG_POLL_SECONDS))
+
+    def _read(self, names: Collection[str]) -> bool:
+        """Publish these configurations together. Returns False if the server has only its local copy."""
+        readings: Readings = {}
+        for name in (ConfigName(self._application, each) for each in names):
+            try:
+                readings[name] = self._client.get_config(*name)
+            except ConfigNotFound:
+                readings[name] = name.describe_absence()
+        if readings:
+            self._publish(readings)
+        return not any(isinstance(each, Config) and each.cached_at for each in readings.values())
