@@ -60,3 +60,15 @@
         name: holdfast.sso.monitoring
         tasks_from: certificates
       when: __sso_watching.reachable | default(true)
+
+- name: Renew the certificates of the clients
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_clients') }}:!sso_servers"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Renew the certificate of this client
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: renew

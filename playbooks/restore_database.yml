@@ -61,6 +61,8 @@
 - name: Give every server the address of the database, and set up new hosts
   ansible.builtin.import_playbook: site.yml
   when: not ansible_check_mode and not _sso_restore.silent_members
+  vars:
+    _sso_leaves_clients_out: true  # they catch up by themselves, and a failed delivery must not stop a restore
 
 - name: Test every server, and report
   hosts: sso_servers

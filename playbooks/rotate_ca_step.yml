@@ -70,3 +70,16 @@
       when:
         - __sso_watching.reachable | default(true)
         - groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)
+
+- name: Apply the step to the clients
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_clients') }}:!sso_servers"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Apply the step to this client
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: renew
+      when: groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)

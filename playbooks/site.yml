@@ -112,6 +112,27 @@
       ansible.builtin.include_role:
         name: holdfast.sso.monitoring
 
+- name: Set the clients up, and deliver secrets
+  hosts: "{{ '!all' if _sso_leaves_clients_out | default(false) else groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Set the client up, and deliver secrets
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        rolespec_validate: false  # the role checks its variables itself, with better messages
+      when: >-
+        'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy
+        or '/etc/systemd/system/holdfast-deliver.service' in __sso_info.host.files | default({})
+
+    - name: Show the deliveries of all hosts
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: report
+      when: __sso_client_probe is defined
+
 - name: Report what you must know, and the hosts that were left out
   hosts: *environment
   become: true

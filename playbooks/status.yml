@@ -5,7 +5,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
+  vars: &fast
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
     ansible_ssh_timeout: 3
     ansible_timeout: 3
@@ -15,3 +15,16 @@
         name: holdfast.sso.master
         tasks_from: status
       run_once: true  # with hundreds of servers, even skipped tasks take time
+
+- name: Show the state of the deliveries
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Show the state of the deliveries
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: status
+      when: "'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy"

@@ -12,5 +12,7 @@ all:
     sso_quorum_device: {vars: *python}
     # With sso_topology: cluster, name the PostgreSQL host. With sso_topology: database_cluster, name the hosts of sso_cluster.
     sso_database: {vars: *python}
+    # Optional: hosts that get only their own secrets, and never the master secret (docs/guide/deliveries.md).
+    sso_clients: {}
     # Optional: one host for Prometheus and Alertmanager (docs/operations/monitoring.md).
     sso_monitoring: {vars: *python}

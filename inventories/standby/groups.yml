@@ -11,6 +11,8 @@ all:
         sso_standbys: {}
     # The PostgreSQL host. If others run the database, leave this group empty, and set sso_database_engine and sso_database_url.
     sso_database: {vars: *python}
+    # Optional: hosts that get only their own secrets, and never the master secret (docs/guide/deliveries.md).
+    sso_clients: {}
     # Optional: one host for Prometheus and Alertmanager (docs/operations/monitoring.md).
     sso_monitoring: {vars: *python}
     # Optional: the control node, if it should react to a lost master (docs/operations/event-driven-promotion.md).

@@ -37,6 +37,7 @@ class ActionModule(ControlNodeAction):
         "host": {"type": "str"},
         "names": {"type": "list", "elements": "str"},
         "for_ssod": {"type": "bool", "default": False},
+        "for_client": {"type": "bool", "default": False},
         "renew_days": {"type": "int"},
         "found": {"type": "str", "default": ""},
         "found_in": {"type": "path"},
@@ -71,6 +72,8 @@ class ActionModule(ControlNodeAction):
         now, request, directory = utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
         spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"], for_ssod=options["for_ssod"])
+        if options["for_client"]:
+            spec = ca.client_host_spec(options["host"], options["days"])
         host_files = ownership.parse_host_files(options["found"])
         before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
         if not request and not ca.is_host_public_key(before["server.key"].content):

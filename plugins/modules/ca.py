@@ -64,6 +64,11 @@ options:
     type: bool
     default: false
     version_added: 0.2.0
+  for_client:
+    description: Whether the certificate is for a host in the group C(sso_clients). It then has only the name O(host), and no server can use it.
+    type: bool
+    default: false
+    version_added: 0.3.0
   renew_days:
     description: A certificate with less than this many days left is replaced.
     type: int

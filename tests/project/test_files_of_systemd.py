@@ -49,6 +49,10 @@ def test_no_other_setting_lets_systemd_open_a_file() -> None:
     assert count_in_sources(OPENS_A_FILE) == {"roles/recovery/vars/main.yml": 1, "roles/server/templates/sealing.conf.j2": 1}
 
 
+def test_delivered_credentials_are_below_etc() -> None:
+    assert evaluate("client", "[_sso_client_credentials]") == ["/etc/ssoctl/credentials"]
+
+
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
     assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1}
 

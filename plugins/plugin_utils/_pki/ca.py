@@ -120,6 +120,20 @@ class CertificateSpec:
         return x509.Name([*mark, *_x509_subject(self.name)] if len(self.name) <= MAX_COMMON_NAME_BYTES else [])
 
 
+def client_host_spec(host: str, days: int | None) -> CertificateSpec:
+    """The common name is not the host's name, because PostgreSQL may still accept that of a former server."""
+    return CertificateSpec(f"client {host}", subject_alternative_names([f"DNS:{host}"]), days, client_key_usages())
+
+
+def has_dns_name(certificate: x509.Certificate, name: str) -> bool:
+    names = find_x509_extension(certificate, x509.SubjectAlternativeName) or ()
+    return any(isinstance(each, x509.DNSName) and each.value.lower() == name.lower() for each in names)
+
+
+def is_client_only(certificate: x509.Certificate) -> bool:
+    return list(find_x509_extension(certificate, x509.ExtendedKeyUsage) or ()) == client_key_usages()
+
+
 @dataclasses.dataclass(frozen=True)
 class Revocation:
     """A certificate that is no longer valid."""

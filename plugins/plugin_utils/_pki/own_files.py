@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import cer
 class OwnFiles:
     """`pair` are sso_certificate_file and sso_certificate_key_file, and `service_pair` the two that begin with sso_service_.
 
-    `service` is ssod, postgresql or another one. Other hosts reach it at `address`. `are_remote`: the files are on the host.
+    `service` is ssod, postgresql, client or another one. Other hosts reach it at `address`. `are_remote`: the files are on the host.
     """
 
     name: str
@@ -82,5 +82,5 @@ def _requirements(files: OwnFiles) -> dict[str, t.Any]:
         "server_name": "" if is_postgresql else files.name,
         "database_login": files.name if logs_in else "",
         "reached_at": reached_at,
-        "usages": ["serverAuth", "clientAuth"] if is_client else ["serverAuth"],
+        "usages": ["clientAuth"] if files.service == "client" else ["serverAuth", "clientAuth"] if is_client else ["serverAuth"],
     }

@@ -17,6 +17,7 @@
     host: "{{ inventory_hostname }}"
     names: "{{ _sso_certificate_names }}"
     for_ssod: "{{ _sso_certificate_service == 'ssod' }}"
+    for_client: "{{ _sso_certificate_service == 'client' }}"
     days: "{{ sso_certificate_days | default(0, true) | int or omit }}"
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"

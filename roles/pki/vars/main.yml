@@ -33,7 +33,8 @@ _sso_crl_content: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
 # The service that gets the certificate.
-_sso_certificate_service: "{{ 'ssod' if sso_certificate_directory == '/etc/ssod/tls' else 'postgresql' if sso_certificate_takes_crl | bool else '' }}"
+_sso_certificate_service: >-
+  {{ {'/etc/ssod/tls': 'ssod', '/etc/ssoctl/tls': 'client'}[sso_certificate_directory] | default('postgresql' if sso_certificate_takes_crl | bool else '') }}
 _sso_certificate_key: "{{ sso_certificate_directory }}/server.key"
 _sso_certificate_key_mode: "{{ '0600' if sso_certificate_owner != 'root' else '0640' }}"
 # The address at which the other hosts reach this one. ansible_host may be only for SSH.
@@ -54,7 +55,7 @@ _sso_certificate_names: >-
 # that reloads the service, and with `flag` for PostgreSQL. The event listener has no name here, because it needs a restart.
 _sso_renewal:
   service: "{{ _sso_certificate_service }}"
-  reload: [systemctl, try-reload-or-restart, ssod.service]
+  reload: "{{ ['systemctl', 'try-reload-or-restart', 'ssod.service'] if _sso_certificate_service == 'ssod' else [] }}"
 _sso_renewal_unit: "holdfast-certificate-{{ _sso_renewal.service }}"
 _sso_renewal_library: /usr/local/lib/holdfast
 _sso_renewal_checks: ansible_collections/holdfast/sso/plugins/module_utils/_pki/
@@ -67,7 +68,7 @@ _sso_renewal_files:
   timer: "/etc/systemd/system/{{ _sso_renewal_unit }}.timer"
 
 # The groups whose hosts have certificates of the environment's CA.
-_sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener]
+_sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener, sso_clients]
 
 # The files with the CAs that the host _sso_trusting_host trusts. They depend on its groups.
 _sso_trusting_host: "{{ inventory_hostname }}"

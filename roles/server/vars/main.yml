@@ -94,7 +94,9 @@ _sso_signs_of_set_up:
   - /etc/postgresql/tls/ca.pem
   - "{{ sso_monitoring_directory | default('/etc/prometheus/holdfast') }}/rules.yml"
   - "/etc/corosync/qnetd/nssdb/cluster-{{ sso_cluster_name | default(sso_environment) }}.crt"
-_sso_checked_files: "{{ _sso_rclone_programs + _sso_signs_of_set_up }}"
+# site.yml runs the role client on a server that has this unit, even if the server has no deliveries any more.
+_sso_delivery_unit: /etc/systemd/system/holdfast-deliver.service
+_sso_checked_files: "{{ _sso_rclone_programs + _sso_signs_of_set_up + [_sso_delivery_unit] }}"
 
 # The options of the module host_state.
 _sso_state_to_read:

@@ -1,9 +1,9 @@
 ---
 # Runs on the removed server. It deletes everything that the server needs to act as a part of the environment. The audit log, the backups
 # and the snapshots in the directories of sso_snapshot_places are kept.
-- name: Check whether this host can be wiped
+- name: Check whether this host can be wiped, and whether it has deliveries
   ansible.builtin.command:
-    argv: ["true"]
+    argv: [find, "{{ _sso_delivery_unit | dirname }}", -maxdepth, "1", -name, "{{ _sso_delivery_unit | basename }}"]
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
   changed_when: false
@@ -26,6 +26,12 @@
         state: stopped
         enabled: false
       when: __sso_unit.stat.exists
+
+    - name: Remove the service for deliveries
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: remove_service
+      when: __sso_wipe.stdout == _sso_delivery_unit
 
     - name: Stop installing renewed certificates
       ansible.builtin.include_role:
@@ -57,6 +63,7 @@
       loop:
         - "{{ _sso_state }}"
         - "{{ _sso_etc }}"
+        - /etc/ssoctl/client.toml
         - /etc/systemd/system/ssod.service
         - "{{ _sso_sealing_dropin | dirname }}"
         - "{{ _sso_logrotate }}"

@@ -55,7 +55,7 @@ def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes:
     action = ActionModule.__new__(ActionModule)
     action._task = types.SimpleNamespace(check_mode=check)
     options = {"request": signing_request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": host_files}
-    options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n", "for_ssod": False} | changes
+    options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n", "for_ssod": False, "for_client": False} | changes
     return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 
 
@@ -118,6 +118,8 @@ def test_only_ssod_gets_the_mark_and_an_older_certificate_is_replaced(tmp_path: 
         host_files = f"== 644 root root /etc/ssod/tls/server.pem\n{issued['certificate']}"
         seen.append((issued["changed"], [each.value for each in x509.load_pem_x509_certificate(issued["certificate"].encode()).subject]))
     assert seen == [(True, ["s1"]), (True, ["Holdfast ssod", "s1"]), (False, ["Holdfast ssod", "s1"]), (True, ["s1"])]
+    client = x509.load_pem_x509_certificate(issue(tmp_path, host_files, request=request, for_client=True)["certificate"].encode())
+    assert [each.value for each in client.subject] == ["client s1"] and ca.is_client_only(client)
 
 
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:

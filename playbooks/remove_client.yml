@@ -1,0 +1,59 @@
+---
+# ansible-playbook holdfast.sso.remove_client -i INVENTORY -e sso_removed_client=HOST
+# All servers refuse the certificates of HOST at once. If HOST answers, its delivery service is removed. It keeps the files that it has.
+- name: Read the certificate of the client
+  hosts: &client >-
+    {{ [sso_removed_client | default('')] | intersect(groups['sso_clients'] | default([])) | difference(groups['sso_servers'] | default([])) or '!all' }}
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: &fast
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+    # Wait for a dead host only once, and for at most three seconds.
+    ansible_ssh_timeout: 3
+    ansible_timeout: 3
+  tasks:
+    # Nothing that the client does may prevent its revocation.
+    - name: Read the certificate of the client
+      ansible.builtin.import_role:
+        name: holdfast.sso.client
+        tasks_from: read_certificate
+      ignore_errors: true  # noqa: ignore-errors
+      ignore_unreachable: true
+      timeout: 30
+
+- name: Make all servers refuse the client
+  hosts: "{{ 'sso_servers' if groups['sso_servers'] | default([]) else 'localhost' }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: Refuse an inventory without SSO servers
+      holdfast.sso.refuse:
+        reasons: "the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i"
+      when: not groups['sso_servers'] | default([])
+
+    - name: Refuse to continue while another run changes the environment
+      ansible.builtin.include_role:
+        name: holdfast.sso.pki
+        tasks_from: lock
+
+    - name: Revoke the certificates of the client
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: remove
+        rolespec_validate: false  # the role names a missing variable itself
+
+- name: Stop the deliveries on the client
+  hosts: *client
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Stop the deliveries on the client
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: disconnect

@@ -1,0 +1,67 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whether a host can be a client, and whether its deliveries can work."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import MIN_SYSTEMD, HostPlatform, platform_errors
+
+
+@dataclasses.dataclass(frozen=True)
+class Client:
+    """`platform` is from the module host_state. `pki_dir` is empty if the certificates come from another CA."""
+
+    name: str
+    groups: t.Mapping[str, t.Sequence[str]]
+    platform: t.Mapping[str, t.Any]
+    deliveries: t.Sequence[object]
+    is_set_up: bool
+    runs_ssod: bool
+    inventory_dir: str
+    search_path: t.Sequence[str]
+    pki_dir: str
+    check_mode: bool
+    missing_group: str = ""
+
+    @property
+    def template_directories(self) -> list[str]:
+        """A template must be beside the inventory's folder, because Ansible reads every file in that folder as an inventory."""
+        beside_inventory = [os.path.dirname(self.inventory_dir), self.inventory_dir] if self.inventory_dir else []
+        bases = [os.getcwd(), *beside_inventory, *self.search_path[-1:]]
+        return [*(os.path.join(base, "templates") for base in bases), os.getcwd()]
+
+
+def check_client(client: Client) -> dict[str, t.Any]:
+    """The `errors`, and the `deliveries` with all their members."""
+    deliveries, errors = read_deliveries(client.deliveries, client.template_directories)
+    if client.name not in client.groups.get("sso_servers", ()):
+        errors += _host_errors(client)
+    if any(each["credential"] for each in deliveries) and 0 < client.platform.get("systemd", 0) < MIN_SYSTEMD:
+        errors.append(f"{client.name} has systemd {client.platform['systemd']}, and a credential needs {MIN_SYSTEMD}: deliver a file instead")
+    return {"errors": errors, "deliveries": deliveries}
+
+
+def _host_errors(client: Client) -> list[str]:
+    errors = [*certificate_name_errors([client.name]), *platform_errors(HostPlatform(client.platform, client.name, (), is_set_up=client.is_set_up))]
+    if client.platform.get("user", "root") != "root":
+        errors.append(f"the tasks run as {client.platform['user']} on {client.name}: log in as root, or allow sudo")
+    if not client.groups.get("sso_servers"):
+        errors.append("the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i")
+    if client.missing_group:
+        errors.append(f"sso_client_group is {client.missing_group}, and {client.name} has no such group: create it first")
+    if client.runs_ssod:
+        errors.append(f"{client.name} is still an SSO server, and may have the master secret: run remove_server.yml for it first")
+    # The role pki would make a new CA.
+    if client.pki_dir and not client.check_mode and not os.path.isfile(f"{client.pki_dir}/ca.pem"):
+        errors.append(f"this control node has no CA in {client.pki_dir}: run site.yml without --limit, or set sso_control_dir")
+    return errors

@@ -1,0 +1,64 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides which certificates the removal of a client revokes."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import pathlib
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import parse_host_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+
+
+@dataclasses.dataclass(frozen=True)
+class Removal:
+    """`found` is the output of tls_files on the client, if it answers. The server `asked` already refuses the keys in `revoked`."""
+
+    name: str
+    groups: t.Mapping[str, t.Sequence[str]]
+    pki_dir: str
+    found: str
+    asked: str
+    revoked: t.Sequence[str]
+
+
+def plan_removal(removal: Removal) -> dict[str, t.Any]:
+    """The `errors`, `all_keys` of the client, and a certificate for each key that is still `to_revoke`."""
+    # The copies on the control node also cover a host that is gone, or that lies.
+    copies = [each for path in sorted(pathlib.Path(removal.pki_dir, "issued").glob("*.pem")) for each in _load_first(path.read_bytes())]
+    on_host = [each for path, file in parse_host_files(removal.found).items() if path.endswith(".pem") for each in _load_first(file.content)]
+    candidates = [*filter(ca.is_client_only, copies), *on_host]
+    certificates = {certificate_key_hash(each): ca.certificate_to_pem(each) for each in candidates if ca.has_dns_name(each, removal.name)}
+    return {
+        "errors": _find_errors(removal, has_certificate=bool(certificates)),
+        "all_keys": list(certificates),
+        "to_revoke": {key: pem for key, pem in certificates.items() if key not in removal.revoked},
+    }
+
+
+def _load_first(pem: bytes) -> list[t.Any]:
+    with contextlib.suppress(ValueError):
+        return load_certificates(pem)[:1]
+    return []
+
+
+def _find_errors(removal: Removal, has_certificate: bool) -> list[str]:
+    if not removal.name:
+        return ["name the client: -e sso_removed_client=HOST"]
+    if removal.name in removal.groups.get("sso_servers", ()):
+        return [f"{removal.name} is an SSO server: use remove_server.yml"]
+    errors = [] if removal.asked else ["no server reaches the SSO database, so nothing can be revoked: bring it back first"]
+    if not has_certificate:
+        errors.append(
+            f"neither {removal.name} nor {removal.pki_dir}/issued has a certificate of a client with this name: check the name. If your own CA"
+            " has issued it, run `ssoctl servers revoke FILE` on a server"
+        )
+    return errors

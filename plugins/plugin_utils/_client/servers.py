@@ -1,0 +1,27 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Lists the servers for the client.toml of one host."""
+
+from __future__ import annotations
+
+import hashlib
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+
+DEFAULT_PORT = 7443
+
+
+def list_servers(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[dict[str, str]]:
+    """Each host gets its own order, so that the servers share the clients. A server asks itself first."""
+    ordered = sorted(servers, key=lambda server: (server != name, hashlib.sha256(f"{name} {server}".encode()).digest()))
+    return [{"name": server, "address": _address_of(server, hostvars[server])} for server in ordered]
+
+
+def _address_of(server: str, variables: t.Mapping[str, t.Any]) -> str:
+    """As in the role server, whose defaults are not in `hostvars`."""
+    return str(variables.get("sso_address") or host_port(str(variables.get("ansible_host", server)), int(variables.get("sso_port", DEFAULT_PORT))))

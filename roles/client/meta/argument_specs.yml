@@ -1,0 +1,65 @@
+---
+argument_specs:
+  main:
+    short_description: Give this host ssoctl, a certificate, and the files and credentials of sso_deliveries
+    description:
+      - The host runs no C(ssod), and never has the master secret. The servers know it as C(certificate:NAME), where NAME is its inventory name.
+      - The role grants nothing. Add the host to the C(users) of each application that it may read.
+      - On an SSO server, the role only sets up the deliveries, with the certificate of C(ssod).
+    author: Holdfast maintainers
+    options: &options
+      sso_deliveries:
+        description: The files and systemd credentials that this host keeps current (docs/guide/deliveries.md).
+        type: list
+        elements: dict
+        default: []
+        options:
+          template:
+            description: A Jinja template on the control node, with placeholders such as C(@sso(billing/db/password)).
+            type: str
+          dest:
+            description: The full path of the file that the template becomes.
+            type: str
+          owner:
+            description: The owner of the file. By default root.
+            type: str
+          group:
+            description: The group of the file. By default the primary group of its owner.
+            type: str
+          mode:
+            description: The permissions of the file, in quotes. By default C("0600").
+            type: str
+          validate:
+            description: A command that must accept the new file before it replaces the old one. C(%s) is the path of a copy.
+            type: str
+          credential:
+            description: Instead of a template, the name of a systemd credential.
+            type: str
+          value:
+            description: The content of the credential, as C(APPLICATION/CONFIGURATION/FIELD).
+            type: str
+          unit:
+            description: The unit that loads the credential.
+            type: str
+          reload:
+            description: A unit to reload after a change of the file.
+            type: str
+          restart:
+            description: A unit to restart after a change.
+            type: str
+          spread:
+            description: Each host waits a random part of this time before the reload or restart. By default C(30s) for a restart, and C(0s) for a reload.
+            type: str
+      sso_client_group:
+        description: The members of this Unix group can use C(ssoctl) on a client, and so read every value that the host may read.
+        type: str
+        default: root
+  remove:
+    short_description: Revoke the certificates of a client
+    description: Runs on the SSO servers. C(remove_client.yml) then stops the deliveries on the client.
+    options:
+      <<: *options
+      sso_removed_client:
+        description: The inventory name of the client.
+        type: str
+        required: true

@@ -1,0 +1,16 @@
+---
+# ssoctl reads the certificate for each connection, so no reload is needed.
+- name: Make the directory of the certificate
+  ansible.builtin.file:
+    path: "{{ _sso_client_tls }}"
+    state: directory
+    owner: root
+    group: root
+    mode: "0755"
+
+- name: Give this host a certificate that is only for clients
+  ansible.builtin.include_role:
+    name: holdfast.sso.pki
+  vars:
+    sso_certificate_directory: /etc/ssoctl/tls
+    sso_certificate_group: "{{ sso_client_group }}"

@@ -1,0 +1,52 @@
+---
+# Runs on all servers. It revokes every key for which the client sso_removed_client has had a certificate.
+- name: Ask every server for its state
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: state/ask_servers
+  vars:
+    _sso_reads_revocations: true
+
+- name: Find the certificates of the client
+  ansible.builtin.set_fact:
+    _sso_client_removal: >-
+      {{ '_client.removal.plan_removal' | holdfast.sso._decide(
+           name=sso_removed_client | default('', true), groups=groups, pki_dir=_sso_client_pki_dir, asked=_sso_summary.asked | default('', true),
+           found=hostvars[sso_removed_client | default('')].__sso_client_certificate.stdout | default(''),
+           revoked=hostvars[_sso_summary.asked | default('', true)].__sso_info.revocations | default([]) | map(attribute='key')) }}
+  run_once: true
+
+- name: Refuse a removal that cannot work
+  holdfast.sso.refuse:
+    heading: the removal was refused, and nothing was changed
+    reasons: "{{ _sso_client_removal.errors }}"
+  run_once: true
+
+- name: Revoke the certificates of the client
+  ansible.builtin.command:
+    argv: [runuser, -u, "{{ hostvars[_sso_summary.asked].sso_operator | default('root') }}", --, "{{ _sso_client_ssoctl }}", servers, revoke, --yes, "-"]
+    stdin: "{{ item.value }}"
+  loop: "{{ _sso_client_removal.to_revoke | dict2items }}"
+  loop_control:
+    label: "{{ item.key }}"
+  delegate_to: "{{ _sso_summary.asked }}"
+  run_once: true
+  changed_when: true
+
+- name: Wait until every server that answers refuses these certificates
+  holdfast.sso.server_info:
+    revocations: true
+    caller: "{{ sso_operator | default('root') }}"
+  register: __sso_client_refusing
+  until: __sso_client_refusing is failed or __sso_client_refusing.revocations | map(attribute='key') is superset(_sso_client_removal.all_keys)
+  retries: 20
+  delay: 1
+  when: inventory_hostname in _sso_summary.answering and not ansible_check_mode
+
+- name: Say what is left to do
+  ansible.builtin.debug:
+    msg:
+      - "{{ sso_removed_client }} {{ 'would get' if ansible_check_mode else 'gets' }} nothing from now on. It keeps the files and credentials that it has."
+      - "next: take it out of the inventory, and run `ssoctl application users APP --remove certificate:{{ sso_removed_client | lower }}` for each application"
+      - "if the host may be in the wrong hands: change every value that it could read"
+  run_once: true
