@@ -23,6 +23,7 @@ SPECS: dict[str, list[dict[str, Any]]] = {
         {"name": "db1", "release": "trixie", "layers": ["postgresql"], "groups": ["sso_database"]},
         {"name": "m1", "release": "trixie", "groups": ["sso_servers", "sso_master"]},
         {"name": "m2", "release": "trixie", "groups": ["sso_servers", "sso_standbys"]},
+        {"name": "web1", "release": "trixie", "layers": ["web"], "groups": ["web"]},
         {"name": "s1", "release": "trixie", "groups": ["sso_servers"]},
     ],
     "cluster": [
@@ -41,6 +42,9 @@ import hvac
 client = hvac.Client("http://127.0.0.1:8200")
 answer = client.secrets.kv.v2.read_secret("sftp-receive/orders-in", mount_point="secret")
 print(answer["data"]["data"]["password"])'"""
+CLIENTS_INVENTORY = PROJECT / "samples" / "clients" / "inventory.yml"
+# Just after a reload, nginx may not listen yet.
+ASK_NGINX = "curl --silent --retry 5 --retry-connrefused http://127.0.0.1:8080/"
 DURATIONS: list[tuple[str, float]] = []
 
 
@@ -126,11 +130,30 @@ def has_new_master(environment: Environment, old: str) -> bool:
     return bool(server["state"] == "attached" and server["master"] != old)
 
 
+def set_client_up(environment: Environment) -> None:
+    print_title("nginx on web1 needs the password, but web1 must not have the master secret. It may read one application")
+    ssoctl(environment, "s1", "application users sftp-receive --add certificate:web1")
+    print(CLIENTS_INVENTORY.read_text(encoding="utf-8"))
+    with Step("Make web1 a client (samples/clients)"), environment.using(inventories=[*environment.inventories, CLIENTS_INVENTORY]):
+        environment.run_playbook("site", "--limit", "web1")
+    run(environment, "web1", ASK_NGINX)
+
+
+def change_delivered_password(environment: Environment) -> None:
+    with Step("A new password reaches nginx on the client, although m1 is still off"):
+        before = environment.ssh("web1", ASK_NGINX)
+        run(environment, "s1", "openssl rand -hex 12 | ssoctl config put sftp-receive orders-in --ask password")
+        wait_for(lambda: environment.ssh("web1", ASK_NGINX) != before, "nginx has the new password")
+    run(environment, "web1", ASK_NGINX)
+    ssoctl(environment, "web1", "deliver status --wait 30")
+
+
 def standby(environment: Environment) -> None:
     provision(environment, "-e", "sso_promotion=automatic")
     print_title("Read the port configuration on the plain SSO server")
     ssoctl(environment, "s1", SAMPLE)
     ssoctl(environment, "s1", "status")
+    set_client_up(environment)
     with Step("The master m1 loses power"):
         environment.power("off", "m1")
         wait_for(lambda: environment.server("s1")["state"] == "detached", "s1 notices")
@@ -143,6 +166,7 @@ def standby(environment: Environment) -> None:
     ssoctl(environment, "s1", "selftest")
     ssoctl(environment, "s1", SAMPLE)
     ssoctl(environment, "s1", "status")
+    change_delivered_password(environment)
 
 
 def cluster(environment: Environment) -> None:

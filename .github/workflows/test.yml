@@ -39,8 +39,8 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that `scripts/test ci` does not run.
-        scenario: [acme, cluster, database_cluster, database_pair, distributions, hosts, interrupted, lost_database, monitoring, patroni, restore, runner,
-                   servers, snapshots, store, upgrade]
+        scenario: [acme, clients, cluster, database_cluster, database_pair, distributions, hosts, interrupted, lost_database, monitoring, patroni, restore,
+                   runner, servers, snapshots, store, upgrade]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}

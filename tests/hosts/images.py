@@ -38,6 +38,8 @@ LAYERS: dict[str, tuple[str, ...]] = {
     "tokens": ("swtpm", "swtpm-tools", "tpm2-tools", "softhsm2"),
     # A client of the OpenBao API, as existing programs use it.
     "client": ("python3-hvac",),
+    # Services that get their secrets from deliveries.
+    "web": ("nginx", "postgresql-client", "curl"),
     # An ACME server for tests, and a client of it.
     "acme": ("pebble", "certbot"),
     # A PostgreSQL that other people run. It needs the layer postgresql.

@@ -72,6 +72,18 @@ def test_a_server_on_el_10_is_added_and_promoted(env: Environment, report: Repor
         env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no")
 
 
+def test_the_removed_server_becomes_a_client(env: Environment) -> None:
+    env.api("m1", "PUT", "/v1/applications/web", {"enabled": True, "users": ["certificate:s2"], "fields": [{"name": "password", "masked": True}]})
+    env.api("m1", "PUT", "/v1/applications/web/config/db", {"properties": {"password": "for EL 10"}})
+    delivery = {"credential": "password", "value": "web/db/password", "unit": "logrotate"}
+    inventory = env.state / "with-client.json"
+    inventory.write_text(json.dumps({"sso_clients": {"hosts": {"s2": {"sso_deliveries": [delivery]}}}}))
+    with env.using(inventories=[inventory, *env.inventories]):
+        env.run_playbook("site", "--limit", "s2")
+    assert env.ssh("s2", "systemd-creds decrypt /etc/ssoctl/credentials/logrotate.service/password -").strip() == "for EL 10"
+    assert env.ssh("s2", "runuser -u admin -- sudo ssoctl exec web db -- printenv PASSWORD").strip() == "for EL 10"
+
+
 def test_a_dump_from_el_9_is_proved_there_and_recovered_to_el_10(env: Environment, report: Report) -> None:
     env.api("m1", "PUT", "/v1/applications/payroll", {"enabled": True, "users": ["group:sso-admins"], "fields": [{"name": "password", "masked": True}]})
     env.api("m1", "PUT", "/v1/applications/payroll/config/in", {"properties": {"password": "from EL 9"}})

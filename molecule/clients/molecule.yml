@@ -1,0 +1,12 @@
+---
+# Two servers, their database, and two hosts without ssod. Each of these has nginx, and a unit that logs in to the PostgreSQL on pg1.
+platforms:
+  - {name: db1, release: trixie, layers: [postgresql], groups: [sso_database]}
+  - {name: m1, release: trixie, layers: [ssod], groups: [sso_servers, sso_master]}
+  - {name: m2, release: trixie, layers: [ssod], groups: [sso_servers, sso_standbys]}
+  - {name: pg1, release: trixie, layers: [postgresql]}
+  - {name: web1, release: trixie, layers: [web], groups: [web]}
+  - {name: web2, release: bookworm, layers: [web], groups: [web], user: admin}
+scenario:
+  # The tests make the web hosts clients, after they have stored the passwords.
+  test_sequence: [destroy, create, converge, verify, destroy]

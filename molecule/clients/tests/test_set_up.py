@@ -1,0 +1,59 @@
+"""site.yml makes the web hosts clients."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from support.billing import CLIENTS, Billing
+from support.environment import Environment
+
+pytestmark = [pytest.mark.incremental, pytest.mark.order(-1)]
+
+
+def test_check_mode_predicts_a_new_client_and_changes_nothing(env: Environment, billing: Billing) -> None:
+    run = env.run_playbook("site", "--check", "--diff", "--limit", "web")
+    assert "web1 would get this version of ssoctl" in run.text
+    assert env.ssh("web1", "ls -d /etc/ssoctl /opt/ssod /etc/billing 2>/dev/null", check=False) == ""
+
+
+def test_missing_right_is_refused_with_its_command_and_stops_no_other_host(env: Environment, billing: Billing) -> None:
+    billing.allow("web1")
+    run = env.run_failing_playbook("site", "--diff")
+    grant = "ssoctl application users billing --add certificate:web2"
+    assert grant in run.text and "NEED ATTENTION: web2" in run.text and "Copy from this control node" in run.text
+    assert not env.host("web2").file("/etc/nginx/conf.d/billing.conf").exists
+    assert billing.served_by_nginx("web1") == billing.password
+    env.ssh("m1", grant)
+
+
+def test_after_site_the_files_are_there_and_both_services_use_the_password(env: Environment, billing: Billing) -> None:
+    assert "no host is behind" in env.run_playbook("site", "--diff", "-v", "--limit", "web").text
+    for host in CLIENTS:
+        file = env.host(host).file("/etc/billing/app.json")
+        assert (file.user, file.group, file.mode) == ("billing", "billing", 0o640)
+        assert json.loads(file.content) == {"host": host, "home": "${HOME}", "password": billing.password}
+        assert billing.password not in env.ssh(host, "cat /etc/ssoctl/credentials/*/* /etc/ssoctl/*.* /var/lib/ssoctl/*")
+        assert env.ssh(host, "pgrep --full 'bin/[s]sod'; ls -d /etc/ssod /var/lib/ssod 2>/dev/null", check=False) == ""
+    billing.wait_until_used()
+
+
+def test_second_run_changes_nothing(env: Environment, billing: Billing) -> None:
+    assert env.run_playbook("site", "--check", "--limit", "web").changes == []
+    assert env.run_playbook("site", "--limit", "web").changes == []
+
+
+def test_misspelt_unit_and_a_unit_that_cannot_reload_are_refused_before_a_credential_is_removed(env: Environment, billing: Billing) -> None:
+    file = {"template": "molecule/clients/templates/billing.json.j2", "dest": "/etc/billing/app.json"}
+    deliveries = [file | {"reload": "billing"}, {"credential": "db-password", "value": "billing/db/password", "unit": "biling"}]
+    run = env.run_failing_playbook("site", "--limit", "web2", "-e", json.dumps({"sso_deliveries": deliveries}))
+    assert "this host has no unit biling.service" in run.text and "write restart instead of reload" in run.text
+    assert run.changes == []
+
+
+def test_new_validation_that_refuses_the_current_file_fails_the_run(env: Environment, billing: Billing) -> None:
+    file = {"template": "molecule/clients/templates/billing.json.j2", "dest": "/etc/billing/app.json", "owner": "billing", "mode": "0640"}
+    run = env.run_failing_playbook("site", "--limit", "web2", "-e", json.dumps({"sso_deliveries": [file | {"validate": "false %s"}]}))
+    assert "refuses the new file" in run.text
+    env.run_playbook("site", "--limit", "web2")
+    billing.wait_until_used()
