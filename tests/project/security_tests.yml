@@ -76,6 +76,13 @@ root on an SSO server:
   can:
     - security/test_stolen_files.py::test_tls_key_on_the_disk_of_a_plain_server_gets_the_keyring
     - security/test_stolen_files.py::test_disk_has_the_sealed_copy_and_the_key_that_opens_it
+root on a client, or its stolen disk:
+  can:
+    - processes/test_deliveries.py::test_commands_go_on_to_the_next_server_and_name_all_that_fail
+    - molecule/clients/tests/test_certificate.py::test_removed_client_gets_nothing_and_keeps_its_files
+  cannot:
+    - molecule/clients/tests/test_certificate.py::test_certificate_gets_neither_another_application_nor_the_keyring
+    - molecule/clients/tests/test_certificate.py::test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot
 a stolen disk of an SSO server:
   can:
     - security/test_stolen_files.py::test_disk_has_the_sealed_copy_and_the_key_that_opens_it
