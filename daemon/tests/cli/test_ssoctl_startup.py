@@ -26,6 +26,16 @@ def test_common_commands_do_not_load_database_or_cryptography_modules(ssoctl: Ss
     assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvloop", "pyrage", "httpcore"}
 
 
+@pytest.mark.parametrize("command", sorted(COMMAND_LOCATIONS))
+def test_only_the_delivery_service_loads_the_python_client(ssoctl: Ssoctl, command: str) -> None:
+    """The client loads asyncio, ssl and http.client, which slow down the start of every command that imports it."""
+    probe = f"import sys, ssod.cli.main as m; m.run(['{command}', '--no-such-flag']); print(*sys.modules)"
+    result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
+    loaded = set(result.stdout.split())
+    assert f"ssod.cli.{COMMAND_LOCATIONS[command][0]}" in loaded
+    assert bool(loaded & {"ssod.client", "asyncio", "ssl", "http.client"}) == (command == "deliver")
+
+
 def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)

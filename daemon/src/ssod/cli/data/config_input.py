@@ -13,7 +13,6 @@ from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.files import STDIN_PATH
 from ssod.cli.common.prompts import is_interactive, prompt_without_echo
 from ssod.cli.data.field_values import read_file_value, read_piped_value
-from ssod.client.errors import advise_upgrade
 from ssod.core.field_dates import parse_field_date
 from ssod.errors import InvalidValue
 from ssod.schemas.applications import Application
@@ -118,6 +117,8 @@ def explaining_old_server() -> Iterator[None]:
     try:
         yield
     except ProblemError as error:
+        from ssod.client.errors import advise_upgrade  # slow to import, and only a refusal needs it
+
         error.next_step = advise_upgrade(error.message) or error.next_step
         raise
 
