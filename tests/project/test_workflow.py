@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-IN_CI = ["default", "standby_promotion"]
+IN_CI = ["default", "standby_promotion", "database_cluster"]
 
 
 def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
