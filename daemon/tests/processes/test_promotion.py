@@ -9,6 +9,7 @@ import sqlite3
 from collections.abc import Callable
 from contextlib import closing
 
+import pytest
 from servers import Fleet, Server
 from waiting import wait_for
 
@@ -135,3 +136,42 @@ def test_frozen_master_steps_down_when_it_wakes_up(fleet: Callable[..., Fleet]) 
     assert (status["mastership"], status["master"], status["epoch"]) == ("passive", "m2", 2)
     wait_for(lambda: "It has stepped down" in m1.log.read_text(), "m1 says that it has stepped down")
     wait_for(lambda: m1.status()["can_encrypt"], "m1 follows m2")
+
+
+def allow_mastership(server: Server, *, is_allowed: bool) -> None:
+    before, after = (f"may_become_master = {str(each).lower()}" for each in (not is_allowed, is_allowed))
+    server.config.write_text(server.config.read_text().replace(before, after))
+
+
+@pytest.mark.parametrize("is_reloaded", [False, True], ids=["stopped", "reloaded and killed"])
+def test_plain_server_keeps_the_last_keyring_when_it_restarts_as_a_standby(fleet: Callable[..., Fleet], is_reloaded: bool) -> None:
+    m1, s1 = fleet("m1", "s1").servers
+    ciphertext = s1.encrypt(b"value")
+    m1.stop(signal.SIGKILL)
+    allow_mastership(s1, is_allowed=True)
+    if is_reloaded:
+        s1.send(signal.SIGHUP)
+        wait_for(lambda: s1.status()["sealed_key_id"], "s1 has sealed the keyring")
+    s1.stop(signal.SIGKILL if is_reloaded else signal.SIGTERM)
+    s1.start()
+    assert s1.decrypt(ciphertext) == b"value"
+
+
+def test_master_that_is_configured_as_a_plain_server_says_so_and_keeps_its_sealed_copy_until_it_is_replaced(
+    fleet: Callable[..., Fleet],
+) -> None:
+    m1, m2 = fleet("m1", "m2").servers
+    allow_mastership(m1, is_allowed=False)
+    m1.stop()
+    m1.start()
+    wait_for(lambda: m1.status()["can_decrypt"], "m1 has got the keyring from m2")
+    wait_for(lambda: "may_become_master is false" in m1.status()["sentence"], "m1 names the cause")
+    assert m1.status()["mastership"] == "passive"
+    assert "set may_become_master = true" in m1.status()["next"]
+    assert m1.sealed.exists()
+
+    m1.stop()
+    m2.ok("POST", "/v1/master/activate", {})
+    m1.start()
+    wait_for(lambda: not m1.sealed.exists(), "m1 has destroyed its sealed copy")
+    assert m1.decrypt(m2.encrypt(b"value")) == b"value"

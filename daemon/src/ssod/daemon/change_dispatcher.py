@@ -3,6 +3,7 @@ lost, logs that and connects again.
 """
 
 import asyncio
+import time
 
 from ssod.access.policy_cache import PolicyCache
 from ssod.common.change_feed import ChangeFeed
@@ -76,7 +77,7 @@ class ChangeDispatcher:
         except DatabaseUnavailable:
             await self._wait_before_retry()
             return
-        self._listener = listener
+        self._listener, opened_at = listener, time.monotonic()
         self._disconnected.clear()
         try:
             self._resynchronize()
@@ -87,6 +88,8 @@ class ChangeDispatcher:
             self._listener = None
             self._mark_disconnected()
             listener.close()
+        if time.monotonic() - opened_at < DATABASE_RETRY_DELAY:  # something may end each connection at once
+            await asyncio.sleep(DATABASE_RETRY_DELAY)
 
     async def _receive_forever(self, listener: ChangeListener) -> None:
         loop, descriptor = asyncio.get_running_loop(), listener.descriptor()

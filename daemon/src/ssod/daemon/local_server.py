@@ -33,7 +33,9 @@ from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.worker_client import ReEncryptionWorkerClient
+from ssod.seal.keys import SealingKey
 from ssod.seal.provider import load_sealing_keys
+from ssod.seal.sealed_file import SealedCopy
 from ssod.system import log
 from ssod.system.clock import SystemClock
 
@@ -96,12 +98,19 @@ def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSett
     )
 
 
-def _create_keyring_store(config: Config, node: Node, disk: BlockingExecutor) -> KeyringStore:
+def _load_sealing_keys(config: Config) -> list[SealingKey]:
     sealing, directory, credentials = config.sealing, Path(config.server.state_directory), os.environ.get("CREDENTIALS_DIRECTORY")
-    load_keys = partial(
-        load_sealing_keys, sealing.provider, sealing.credential, Path(sealing.token), directory, credentials, os.urandom
-    )
-    return create_keyring_store(node, disk, log.warning, directory / SEALED_KEYRING_FILE, load_keys, sealing.cache_max_age)
+    return load_sealing_keys(sealing.provider, sealing.credential, Path(sealing.token), directory, credentials, os.urandom)
+
+
+def open_sealed_copy(config: Config) -> SealedCopy:
+    """Blocks. Raises ConfigurationRefused, OSError."""
+    return SealedCopy(Path(config.server.state_directory) / SEALED_KEYRING_FILE, _load_sealing_keys(config))
+
+
+def _create_keyring_store(config: Config, node: Node, disk: BlockingExecutor) -> KeyringStore:
+    path, load_keys = Path(config.server.state_directory) / SEALED_KEYRING_FILE, partial(_load_sealing_keys, config)
+    return create_keyring_store(node, disk, log.warning, path, load_keys, config.sealing.cache_max_age)
 
 
 def _log_message(message: LogMessage) -> None:

@@ -17,7 +17,7 @@ from ssod.alerts.monitor import AlertMonitor
 from ssod.config import Config, find_config_warnings, read_config_file
 from ssod.daemon.change_dispatcher import ChangeDispatcher
 from ssod.daemon.endpoints import ServerEndpoints
-from ssod.daemon.local_server import LocalServer, create_node_settings
+from ssod.daemon.local_server import LocalServer, create_node_settings, open_sealed_copy
 from ssod.daemon.loops import create_periodic_checks
 from ssod.daemon.pollers import DatabasePoller, KeyringPoller
 from ssod.daemon.resources import DaemonResources
@@ -145,6 +145,7 @@ class Daemon:
         cleanup.callback(self._cancel_tasks)
         cleanup.callback(self._context.feed.close)
         cleanup.callback(self._context.node.mark_stopping)
+        cleanup.push_async_callback(self._seal_if_becoming_standby)
         cleanup.callback(self._notifier.report_stopping)
         cleanup.callback(log.info, "stopping")
 
@@ -197,9 +198,22 @@ class Daemon:
                 reasons = getattr(error, "conditions", ()) or (str(error),)
                 log.error("the reload is refused and nothing was changed", reasons=list(reasons))
             else:
+                await self._seal_if_becoming_standby()
                 await self._apply_config(config, material)
                 log.info("reloaded")
             self._notifier.report_ready(self._context.node.health.summary())
+
+    async def _seal_if_becoming_standby(self) -> None:
+        """A plain server needs a restart to become a standby. Its memory may have the last keyring, so seal that first."""
+        if self._config.server.may_become_master:
+            return
+        disk = self._context.disk_executor
+        try:
+            config = await disk(read_config_file, self._config_path)
+            if config.server.may_become_master:
+                await self._context.ha.keyring_store.start_sealed_copy(await disk(open_sealed_copy, config))
+        except (SsodError, OSError, ValueError) as error:  # for example, systemd hands over a new sealing key only at a start
+            log.warning("the keyring stays only in memory", reason=str(error))
 
     async def _apply_config(self, config: Config, material: tls.TlsMaterial) -> None:
         changed = [section for section in Config.__struct_fields__ if getattr(config, section) != getattr(self._config, section)]

@@ -34,6 +34,8 @@ DB_READ_TIMEOUT_RECONNECTING = 0.5
 MAX_CONCURRENT_DB_POLLS = 4
 # While DatabasePoller waits, it checks this often whether the state of this server has changed (seconds).
 NODE_STATE_CHECK_INTERVAL = 0.5
+# After this many polls in a row that have ended early and brought nothing new, KeyringPoller pauses before each further one.
+MAX_FRUITLESS_POLLS = 5
 
 
 class DatabasePoller:
@@ -112,6 +114,7 @@ class KeyringPoller:
         self._jitter = jitter
         self._target: ServerRecord | None = None
         self._target_changed = asyncio.Event()
+        self._fruitless_polls = 0
 
     def switch_if_master_changed(self) -> None:
         """If there is a new master, stop waiting for an answer of the earlier one."""
@@ -140,6 +143,7 @@ class KeyringPoller:
         # Let a new master answer the first request at once, so that this server can soon encrypt again.
         interval = node.state.refresh_interval * self._jitter()
         wait = interval if node.is_attached and node.state.master == self._target.name else 0.0
+        started, known = time.monotonic(), self._known()
         polling = asyncio.create_task(self._ha.fetcher.fetch(self._target, wait))
         retargeted = asyncio.create_task(self._target_changed.wait())
         try:
@@ -150,12 +154,17 @@ class KeyringPoller:
         if not polling.done() or polling.cancelled():
             await asyncio.gather(polling, return_exceptions=True)
             return
-        if polling.result():
-            if wait:
-                await self._ha.heartbeat.force_report()
-            return
-        if wait:
-            return  # perhaps only the connection was lost: ask again at once, and after that every second
-        with suppress(TimeoutError):
-            async with asyncio.timeout(POLL_INTERVAL_DETACHED):
-                await self._target_changed.wait()
+        if polling.result() and wait:
+            await self._ha.heartbeat.force_report()
+        # If a long poll has failed, perhaps only the connection was lost: ask again at once, and after that every second.
+        is_detached = not (polling.result() or wait)
+        is_early = time.monotonic() - started < min(interval / 2, POLL_INTERVAL_DETACHED)
+        self._fruitless_polls = self._fruitless_polls + 1 if is_early and not is_detached and self._known() == known else 0
+        if is_detached or self._fruitless_polls >= MAX_FRUITLESS_POLLS:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(POLL_INTERVAL_DETACHED):
+                    await self._target_changed.wait()
+
+    def _known(self) -> tuple[str | None, str]:
+        node = self._ha.node
+        return node.keyring.etag if node.keyring is not None else None, node.ledger.digest

@@ -36,6 +36,8 @@ ACTIVATION_POLL_INTERVAL = 0.15
 # The cluster may end a mastership while the database does not answer. Then wait only this long for the database (seconds).
 DEACTIVATE_READ_TIMEOUT = 2.0
 
+HINT_FIX_CONDITIONS = "fix every condition, or choose another server"
+HINT_PROMOTE_PLAIN_SERVER = "run promote_master.yml -e sso_new_master=HOST, which first makes a plain server a standby"
 HINT_USE_CLUSTER = "move the role through the cluster: run promote_master.yml, or `crm_resource --move`"
 
 
@@ -85,12 +87,15 @@ class MastershipService(ServiceBase):
                 return False, []
             failed = await self._activation_problems(environment, after_restore=after_restore)
             database = await self._database_problems(environment)
-            if environment is not None and expected_epoch not in {None, environment.epoch}:
-                failed.append(f"epoch {expected_epoch} was expected; the database is at epoch {environment.epoch}")
+            next_step = HINT_FIX_CONDITIONS if node.settings.may_become_master else HINT_PROMOTE_PLAIN_SERVER
+            if environment is not None and expected_epoch is not None and expected_epoch != environment.epoch:
+                stale = StaleEpoch(expected_epoch, environment.epoch, environment.master)
+                failed.append(stale.detail)
+                next_step = stale.next_step or next_step
             if failed:
                 raise ActivationRefused(
                     f"{node.state.server} cannot become the master, and nothing was changed",
-                    next_step="fix every condition, or choose another standby" if node.has_mandate else HINT_USE_CLUSTER,
+                    next_step=next_step if node.has_mandate else HINT_USE_CLUSTER,
                     conditions=[*failed, *database],
                 )
             if database or environment is None:  # only the database prevents the activation

@@ -191,6 +191,7 @@ class Health:
             is_paused=are_pauses_fresh and takeovers is not None and bool(takeovers.pauses),
             lost_seconds=now.monotonic - since,
             could_borrow_keyring=self.could_borrow_keyring,
+            may_become_master=settings.may_become_master,
         )
 
     @property

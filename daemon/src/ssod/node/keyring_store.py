@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from ssod.common.executor import BlockingExecutor
@@ -14,6 +15,7 @@ from ssod.core.ha.events import KeyringUnsealed
 from ssod.core.ha.lost_changes import replace_retired_current_secret
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
+from ssod.errors import ConfigurationRefused
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
 from ssod.seal.files import shred_file
@@ -81,9 +83,13 @@ def create_keyring_store(
         return KeyringStore(node, SealedCopy(path, keys()), disk, warn)
     if cache_max_age:
         return KeyringStore(node, None, disk, warn, SealedCache(node, SealedCopy(path, keys()), disk, warn, cache_max_age))
+    store = KeyringStore(node, None, disk, warn)
     if is_sealed_cache_file(path):
         shred_file(path)
-    return KeyringStore(node, None, disk, warn)
+    elif path.exists():
+        with suppress(ConfigurationRefused):  # a plain server needs no sealing key, and without one nobody opens the file
+            store.retire_sealed_copy(SealedCopy(path, keys()))
+    return store
 
 
 class KeyringStore:
@@ -98,6 +104,7 @@ class KeyringStore:
         """A server has a `copy`, or a `cache`, or neither of them."""
         self._node = node
         self._copy = copy
+        self._retired_copy: SealedCopy | None = None
         self.cache = cache
         self._disk = disk
         self._warn = warn
@@ -109,6 +116,29 @@ class KeyringStore:
         """The name of the key that encrypts the sealed copy or the cache. None if this server has neither."""
         copy = self.cache.copy if self.cache is not None else self._copy
         return copy.sealing_key_name if copy is not None else None
+
+    async def start_sealed_copy(self, copy: SealedCopy) -> None:
+        """Keep a sealed copy from now on, because this plain server will be a standby after its restart."""
+        async with self._lock:
+            if self._copy is None and self._node.keyring is not None and not self._node.health.server_removed_message:
+                self._copy, self._retired_copy, self.cache = copy, None, None
+                await self._seal_and_use(self._node.keyring)
+
+    def retire_sealed_copy(self, copy: SealedCopy) -> None:
+        """`copy` is from this server's time as a standby. It is destroyed once a master has sent all its secrets."""
+        self._retired_copy = copy
+
+    async def _destroy_retired_copy(self) -> None:
+        node = self._node
+        async with self._lock:
+            if self._retired_copy is None or node.keyring is None or not node.is_attached:
+                return
+            expendable = node.keyring.keys.keys() | node.pruned_key_ids
+            with suppress(UnsealError, OSError):  # the next check tries again
+                content = await self._disk(self._retired_copy.read)
+                if content is not None and content.keyring.keys.keys() <= expendable:
+                    await self._disk(self._retired_copy.destroy)
+                    self._retired_copy = None
 
     async def _read_sealed_copy(self) -> tuple[UnsealedKeyring | None, bool]:
         """Return the content of the sealed copy, and whether a new copy may replace it. If the copy cannot be read only because its
@@ -172,6 +202,7 @@ class KeyringStore:
         """
         node = self._node
         if self._copy is None:
+            await self._destroy_retired_copy()
             return
         content, replaceable = await self._read_sealed_copy()
         keyring = node.keyring
@@ -230,7 +261,7 @@ class KeyringStore:
             await self._replace_if_changed(change(self._node.keyring))
 
     async def use_if_missing(self, keyring: Keyring) -> bool:
-        """Use a borrowed keyring, unless the master has answered meanwhile. It is never written to the disk."""
+        """Use a borrowed keyring, unless the master has answered meanwhile. A plain server does not write it to its disk."""
         async with self._lock:
             self._node.keyring_holder.drop_if_expired()
             if self._node.keyring is not None:

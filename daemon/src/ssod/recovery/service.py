@@ -81,7 +81,7 @@ def _fit_keyring_to_database(environment: Environment, keyring: Keyring, used_ke
     if keyring.environment != environment.id:
         raise BackupOfAnotherEnvironment(
             f"the two do not belong together: the backup is of environment {keyring.environment}, the database of {environment.id}",
-            next_step="FILE.about.json names the environment of a backup, and manifest.json that of a pair",
+            next_step="the .about.json beside a backup names its environment, and manifest.json that of a pair",
         )
     missing = [
         f"values are sealed under key id {key.hex()}, which is not in the backup"

@@ -106,10 +106,10 @@ def _decrypt_age_file(request: AgeRequest) -> AgeResult:
         if str(error) in {"Decryption failed", "No matching keys found"}:
             raise WrongPassphrase(
                 "the backup does not open with this passphrase or identity",
-                next_step="read the reminder in FILE.about.json; the file itself seems to be intact",
+                next_step="read the reminder in the .about.json beside the backup, which itself seems to be intact",
             ) from None
         raise BackupDamaged(
-            "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with FILE.about.json"
+            "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with its .about.json"
         ) from None
 
 

@@ -209,7 +209,7 @@ class SecretService(ServiceBase):
         if not self._node.settings.may_become_master:
             raise RestoreRefused(
                 "this server may not become master, so it keeps no keyring of its own",
-                next_step="restore on the master or on a standby (server.may_become_master)",
+                next_step="restore on the master or on a standby (server.may_become_master), or run promote_master.yml for this one",
             )
         environment = await self._executor(self._environment.read)
         permit.audit("restore secret", "dry run" if dry_run else "")
@@ -217,7 +217,7 @@ class SecretService(ServiceBase):
         if keyring.environment != environment.id:
             raise BackupOfAnotherEnvironment(
                 f"the backup belongs to environment {keyring.environment}; this database is environment {environment.id}",
-                next_step="look for the backup of this environment: FILE.about.json names its environment",
+                next_step="look for the backup of this environment: the .about.json beside a backup names its environment",
             )
         protection = "passphrase" if opener.passphrase is not None else "recipients"
         verified = LedgerBackup(

@@ -10,7 +10,7 @@ from simulation import ADMIN, Host, World
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import RefreshIntervalChanged
-from ssod.daemon.pollers import KeyringPoller
+from ssod.daemon.pollers import MAX_FRUITLESS_POLLS, POLL_INTERVAL_DETACHED, KeyringPoller
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -65,5 +65,20 @@ def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitte
         world.network.waits.clear()
         await KeyringPoller(s1.ha, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]
+
+    run(scenario)
+
+
+def test_server_pauses_if_the_master_keeps_answering_at_once_without_news(run: Run) -> None:
+    """The simulated network never waits."""
+
+    async def scenario(world: World) -> None:
+        _, s1 = await world.servers("m1", "s1")
+        poller, loop = KeyringPoller(s1.ha, lambda: 1.0), asyncio.get_running_loop()
+        started = loop.time()
+        for _ in range(MAX_FRUITLESS_POLLS + 1):
+            await poller.poll()
+        assert loop.time() - started >= POLL_INTERVAL_DETACHED
+        assert s1.node.is_attached
 
     run(scenario)

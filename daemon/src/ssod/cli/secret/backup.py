@@ -50,7 +50,7 @@ def verify(
         raise CommandRefused(
             f"{file} does not fit the database of this server",
             conditions=comparison.reasons,
-            next_step="look for another backup: FILE.about.json names its environment and its keys",
+            next_step="look for another backup: the .about.json beside a backup names its environment and its keys",
         )
     if not as_json:
         usage = "the environment relies on it" if comparison.recorded else "the environment relies on another one"

@@ -22,6 +22,9 @@ role. The status and `ssoctl master candidates` show the text.
 
 from typing import NamedTuple
 
+# promote_master.yml recognizes this text, and removes its cause.
+PLAIN_SERVER_MESSAGE = "server.may_become_master is false in its configuration"
+
 
 class MasterEligibilityFacts(NamedTuple):
     server: str
@@ -45,7 +48,7 @@ def master_eligibility_problems(facts: MasterEligibilityFacts) -> list[str]:
     """Every reason why nobody can promote this server. Empty if it could be the master."""
     problems = []
     if not facts.may_become_master:
-        problems.append("server.may_become_master is false in its configuration")
+        problems.append(PLAIN_SERVER_MESSAGE)
     if not facts.is_enrolled:
         problems.append(f"server {facts.server} is not enrolled")
     return [*problems, *facts.keyring_problems, *facts.host_problems]

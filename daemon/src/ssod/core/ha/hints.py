@@ -32,9 +32,16 @@ HINT_BECOMING_MASTER = "wait a few seconds: this server is becoming the master. 
 HINT_WAIT_FOR_CLUSTER = (
     "the cluster promotes another server by itself; if it does not, `crm_mon --one-shot` says why (docs/runbooks/cluster.md)"
 )
-HINT_NO_STANDBY = "bring the master back: there is no standby that could replace it (docs/runbooks/master-lost.md)"
+HINT_NO_STANDBY = (
+    "there is no standby: bring the master back, or promote a plain server with promote_master.yml (docs/runbooks/master-lost.md)"
+)
+HINT_MASTER_IS_PLAIN = (
+    "run site.yml, or set may_become_master = true in ssod.toml and restart ssod; or promote another server with promote_master.yml"
+)
 HINT_WAIT_FOR_TAKEOVER = "a standby takes over by itself within seconds; if none does, `ssoctl master candidates` says why"
-HINT_TAKEOVER_OVERDUE = "no standby has taken over: `ssoctl master candidates` says why. Repair that, or bring the master back"
+HINT_TAKEOVER_OVERDUE = (
+    "no standby has taken over: `ssoctl master candidates` says why. Repair that, bring the master back, or run promote_master.yml"
+)
 HINT_TAKEOVERS_PAUSED = "takeovers are paused: bring the master back, or run `ssoctl master resume`"
 HINT_ACTIVATE_MASTER = "make a server the master: run promote_master.yml -e sso_new_master=HOST"
 HINT_PROMOTE_STANDBY = "bring the master back, or run promote_master.yml -e sso_new_master=HOST"
@@ -63,6 +70,7 @@ class DetachedHintFacts(NamedTuple):
     is_paused: bool = False
     lost_seconds: float = 0.0
     could_borrow_keyring: bool = False
+    may_become_master: bool = True
 
 
 def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> str:
@@ -80,6 +88,7 @@ def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> 
         (state.mastership is not Mastership.PASSIVE, HINT_FIX_DATABASE),  # its confirmation is late, and no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, HINT_WAIT_FOR_STARTUP),
         (state.epoch == 0 or not facts.is_enrolled, HINT_FINISH_SETUP),
+        (is_named and not (facts.may_become_master or facts.is_cluster), HINT_MASTER_IS_PLAIN),
         (is_named and facts.lacks_secret, HINT_RESTORE_BACKUP),
         (is_named and not facts.is_cluster, HINT_BECOMING_MASTER),
         (_OPENSSL_EXPIRED_TEXT in state.reason, HINT_RENEW_MASTER_CERTIFICATE),

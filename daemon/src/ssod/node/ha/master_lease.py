@@ -7,6 +7,7 @@ import asyncio
 from collections.abc import Callable
 
 from ssod.common.executor import BlockingExecutor
+from ssod.core.ha.eligibility import PLAIN_SERVER_MESSAGE
 from ssod.core.ha.events import Activated, AnnounceMastership, DatabaseRead, Deactivated, MasterLost
 from ssod.core.ha.lease import DaemonInstance, MasterLeaseClaim, MasterLeaseHolder, MasterLeaseTracker
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, DuplicateDaemon, Instant, Mastership, old_master_lease_seconds_left
@@ -40,7 +41,7 @@ class MasterLease:
         self._write_lock = asyncio.Lock()
         self._duplicate_reported_at = float("-inf")
         self._last_warning: str | None = None
-        self._keyring_problems: list[str] = []
+        self._resume_problems: list[str] = []
 
     async def confirm(self, read_number: int, started: Instant) -> bool:
         """Confirm in the database that this server acts as the master, and return whether the database accepted it. Raises
@@ -147,8 +148,10 @@ class MasterLease:
         if node.certificate.removal_message is not None or node.health.has_removed_master:
             self._stay_passive(environment, "the restored database names this server as the master, but it was removed since")
             return
-        failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned_key_ids), self._keyring_problems
-        self._keyring_problems = failed
+        failed = [PLAIN_SERVER_MESSAGE]
+        if node.settings.may_become_master:
+            failed = keyring_problems(node.keyring, environment, node.ledger.pruned_key_ids)
+        before, self._resume_problems = self._resume_problems, failed
         if failed:
             if failed != before:  # the next sync tries again every second
                 self._warn(f"the database names this server as the master, but it cannot act as one: {'; '.join(failed)}")
