@@ -20,6 +20,12 @@ DOCUMENTATION:
       description: Whether to keep a list even if the environment's CA has marked the certificates of all servers.
       type: bool
       required: true
+    enrolled:
+      description: The enrolled servers, whose listed keys stay even if the inventory lacks them. V(none) if they are not known.
+      type: list
+      elements: str
+      default: []
+      version_added: 0.4.0
 
 EXAMPLES: |
   - name: Show the list for one server

@@ -38,12 +38,21 @@ def missing_packages(wanted: t.Sequence[str], statuses: str, extended_states: st
     return [name for name in wanted if f"{name} installed" not in statuses.splitlines() or name in automatic]
 
 
-def has_block(text: str, block: str) -> bool:
-    """Whether the text has exactly these lines between our markers, as ansible.builtin.blockinfile writes them."""
+def read_block(text: str) -> list[str] | None:
+    """The lines between our markers, as ansible.builtin.blockinfile writes them."""
     lines = text.split("\n")
     if lines.count(BLOCK_BEGIN) != 1 or lines.count(BLOCK_END) != 1:
-        return False
-    return lines[lines.index(BLOCK_BEGIN) + 1 : lines.index(BLOCK_END)] == block.splitlines()
+        return None
+    return lines[lines.index(BLOCK_BEGIN) + 1 : lines.index(BLOCK_END)]
+
+
+def has_block(text: str, block: str) -> bool:
+    return read_block(text) == block.splitlines()
+
+
+def read_logins(lines: t.Iterable[str]) -> dict[str, str]:
+    """The lines of pg_ident.conf, by the name of their server."""
+    return {line.split('"')[1]: line for line in lines if line.count('"') == 2}
 
 
 def is_database_complete(found: t.Mapping[str, t.Any], owner: str, session: t.Mapping[str, str]) -> bool:

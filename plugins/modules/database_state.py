@@ -69,6 +69,10 @@ options:
         description: The settings of that role.
         type: dict
         required: true
+      removed_server:
+        description: This server loses its login. Any other server that O(expected.blocks) lacks keeps its login while it is enrolled.
+        type: str
+        version_added: 0.4.0
 attributes:
   check_mode:
     description: With C(check_mode), the task reports whether it would change something, and changes nothing.
@@ -100,6 +104,11 @@ cluster:
     - V(none) if it does not exist yet.
   returned: success
   type: dict
+blocks:
+  description: O(expected.blocks), with the logins that are kept.
+  returned: with O(expected), if the cluster exists
+  type: dict
+  version_added: 0.4.0
 unprepared:
   description: What the package has not made, out of V(data), V(conf.d), and V(enabled) for the start at boot.
   returned: with O(expected), if the cluster exists
@@ -157,6 +166,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import
     has_block,
     is_database_complete,
     missing_packages,
+    read_block,
+    read_logins,
 )
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     POSTGRES_REFUSAL,
@@ -183,6 +194,7 @@ SPEC: dict[str, t.Any] = {
             "database": {"type": "str", "required": True},
             "owner": {"type": "str", "required": True},
             "session": {"type": "dict", "required": True},
+            "removed_server": {"type": "str"},
         },
     },
 }
@@ -252,6 +264,23 @@ def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, exp
     }
 
 
+def with_kept_logins(module: AnsibleModule, postgresql: PostgreSQL, found: dict[str, t.Any], expected: dict[str, t.Any]) -> dict[str, str]:
+    """A partial inventory must not lock a server out. This adds no login, so a forged enrolment gains nothing."""
+    blocks, database = dict(expected["blocks"]), expected["database"]
+    wanted = read_logins(blocks.get("ident_file", "").splitlines())
+    present = read_logins(read_block(_read_text(found["paths"]["ident_file"])) or ())
+    kept = present.keys() - {*wanted, expected["removed_server"]}
+    if kept and found["running"]:
+        has_servers = database in found["databases"] and postgresql.query("SELECT pg_catalog.to_regclass('public.server')", database).strip()
+        # COPY refuses a view, which would run its owner's code as the superuser.
+        kept &= set(postgresql.query("COPY public.server (name) TO STDOUT", database).splitlines() if has_servers else ())
+    if kept:
+        module.warn(f"the inventory lacks {', '.join(sorted(kept))}, which may still log in to the SSO database: add it, or run remove_server.yml")
+        logins = {**present, **wanted}
+        blocks["ident_file"] = "".join(f"{logins[name]}\n" for name in sorted(sorted({*wanted, *kept}), key=str.lower))
+    return blocks
+
+
 def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: dict[str, t.Any]) -> dict[str, t.Any]:
     directory = cluster.configuration
     postgresql = PostgreSQL(module, cluster.data_directory, cluster.binaries)
@@ -260,7 +289,8 @@ def compare_cluster(module: AnsibleModule, cluster: PostgresCluster, expected: d
         result = compare_server(module, postgresql, f"{directory}/conf.d/holdfast.conf", expected)
     else:
         result = {"running": False, "has_database": False, "paths": {"hba_file": f"{directory}/pg_hba.conf", "ident_file": f"{directory}/pg_ident.conf"}}
-    outdated = [name for name, block in expected["blocks"].items() if not has_block(_read_text(result["paths"][name]), block)]
+    result["blocks"] = with_kept_logins(module, postgresql, result, expected)
+    outdated = [name for name, block in result["blocks"].items() if not has_block(_read_text(result["paths"][name]), block)]
     for name, content in expected["files"].items():
         path = f"{directory}/conf.d/{name}"
         if _read_text(path) != content or not _has_permissions(path, "postgres", "postgres", 0o644):

@@ -26,27 +26,31 @@ class FoundKeys:
     servers: t.Mapping[str, str]
     services: t.Mapping[str, str]
     needs_list: bool
+    enrolled: t.Sequence[str] | None = ()
 
 
 def plan_server_keys(found: FoundKeys) -> dict[str, t.Any]:
     """The result of the filter server_keys_plan."""
     certificates = {name: chain[0] for name, text in found.servers.items() if (chain := load_certificates(text.encode()))}
     lists = {name: _LINE_PATTERN.findall(text) for name, text in found.servers.items()}
+    listed = {name for lines in lists.values() for _key, name in lines}
+    # A partial inventory must not lock a server out.
+    names = found.servers.keys() | (listed if found.enrolled is None else listed.intersection(found.enrolled))
     # The last certificate of a server that does not answer may have no mark.
-    is_listed_but_unknown = any(name in found.servers and name not in certificates for lines in lists.values() for _key, name in lines)
+    is_listed_but_unknown = bool((names & listed) - certificates.keys())
     is_needed = found.needs_list or is_listed_but_unknown or not all(map(has_ssod_mark, certificates.values()))
-    wanted = [(key, name) for name in sorted(found.servers) for key in _keys_of(name, certificates.get(name), lists)] if is_needed else []
+    wanted = [(key, name) for name in sorted(names) for key in _keys_of(name, certificates.get(name), lists)] if is_needed else []
     return {
         "content": HEADER + "".join(f"{key} {name}\n" for key, name in wanted) if wanted else "",
         "outdated": sorted(name for name in certificates if lists[name] != wanted),
-        "missed": sorted(found.servers.keys() - certificates.keys()),
+        "missed": sorted(names - certificates.keys()),
         "errors": list(_shared_key_errors(certificates, found.services)),
     }
 
 
 def _keys_of(name: str, certificate: t.Any, lists: t.Mapping[str, t.Sequence[tuple[str, str]]]) -> list[str]:
     """A server's present key and the previous one, which its ssod uses until it is reloaded. Its own list is the newest."""
-    own, others = ([key for lines in source for key, owner in lines if owner == name] for source in ([lists[name]], lists.values()))
+    own, others = ([key for lines in source for key, owner in lines if owner == name] for source in ([lists.get(name, ())], lists.values()))
     if certificate is None:  # some lists may be old, and nothing says which
         return list(dict.fromkeys(others))
     return list(dict.fromkeys([certificate_key_hash(certificate), *(own or others)]))[:2]

@@ -15,7 +15,7 @@
   ansible.builtin.blockinfile:
     path: "{{ __sso_database_state.paths.ident_file }}"
     marker: "# {mark} holdfast.sso"
-    block: "{{ _sso_database_ident_lines }}"
+    block: "{{ __sso_database_state.blocks.ident_file }}"
   notify: Check and reload PostgreSQL
 
 # The environment's CA must have issued the server's certificate, and pg_ident.conf must list its name. The server may have any address in

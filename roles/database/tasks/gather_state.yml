@@ -16,5 +16,6 @@
       database: "{{ _sso_database }}"
       owner: "{{ _sso_database_role }}"
       session: "{{ _sso_database_session }}"
+      removed_server: "{{ sso_removed_server | default(omit, true) }}"
   register: __sso_database_state
   notify: Check and reload PostgreSQL

@@ -27,11 +27,26 @@
   changed_when: false
   check_mode: false
 
+- name: Ask a server which servers are enrolled
+  holdfast.sso.server_info:
+    may_be_down: true
+    caller: "{{ hostvars[item].sso_operator | default(sso_operator) }}"
+  delegate_to: "{{ item }}"
+  loop: "{{ __sso_server_files.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | map(attribute='item') }}"
+  loop_control:
+    break_when: __sso_roster.servers | default(none) is not none
+  run_once: true
+  failed_when: false  # then the next server is asked
+  register: __sso_roster
+
 # A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
 - name: Decide which servers need a new list of keys
   ansible.builtin.set_fact:
-    _sso_server_keys: "{{ _sso_of_servers | holdfast.sso.server_keys_plan(services=_sso_of_services, needs_list=_sso_is_own or _sso_issued) }}"
+    _sso_server_keys: >-
+      {{ _sso_of_servers | holdfast.sso.server_keys_plan(
+           services=_sso_of_services, needs_list=_sso_is_own or _sso_issued, enrolled=_sso_roster | map(attribute='name') | list if _sso_roster else none) }}
   vars:
+    _sso_roster: "{{ (__sso_roster.results | default([]) | last).servers | default(none) }}"
     _sso_of_servers: "{{ dict(groups['sso_servers'] | zip(__sso_server_files.results | map(attribute='stdout', default=''))) }}"
     _sso_of_services: "{{ dict(__sso_service_files.results | map(attribute='item') | zip(__sso_service_files.results | map(attribute='stdout', default=''))) }}"
     _sso_is_own: "{{ sso_certificate_source | default('environment_ca') == 'files' }}"
