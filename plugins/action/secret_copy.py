@@ -6,11 +6,24 @@
 
 from __future__ import annotations
 
+import hashlib
+import secrets
+import shlex
 import typing as t
 
+from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.module_utils._files import file_mode_error
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+
+TIMER_OPTIONS = ("--quiet", "--collect", "--timer-property=AccuracySec=1s", "--timer-property=RemainAfterElapse=no")
+
+
+def removal_command(path: str, seconds: int) -> str:
+    """A shell command that makes systemd remove the path later. It replaces an earlier timer, which would remove the new file too soon."""
+    prefix = f"holdfast-remove-{hashlib.sha256(path.encode()).hexdigest()[:12]}-"
+    start = ["systemd-run", *TIMER_OPTIONS, f"--unit={prefix}{secrets.token_hex(4)}", f"--on-active={seconds}", "rm", "-rf", "--", path.replace("$", "$$")]
+    return f"systemctl stop '{prefix}*.timer' && {shlex.join(start)}"
 
 
 class ActionModule(ControlNodeAction):
@@ -24,12 +37,15 @@ class ActionModule(ControlNodeAction):
         "owner": {"type": "str"},
         "group": {"type": "str"},
         "mode": {"type": "raw", "default": "0600"},  # not "str": YAML reads 0640 as the number 416, which would become the mode "416"
+        "lifetime": {"type": "int"},
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         error = file_mode_error(options["mode"])
         if error:
             return {"failed": True, "msg": error}
+        if (lifetime := options.pop("lifetime")) and not self._task.check_mode:
+            self._schedule_removal(options["dest"], lifetime)
         with files.decrypted_path(self._find_needle("files", options["src"])) as path:
             task = self._task.copy()
             task.args = {name: value for name, value in options.items() if value is not None} | {"src": path}
@@ -46,3 +62,11 @@ class ActionModule(ControlNodeAction):
             result = copy.run(task_vars=self._task_vars)
         # Leave out the checksum, because anybody could use it to check a guess.
         return {name: value for name, value in result.items() if name in ("changed", "failed", "msg", "dest", "owner", "group", "mode", "exception")}
+
+    def _schedule_removal(self, dest: str, seconds: int) -> None:
+        """Do this before the copy, because the run may be killed at any moment. The file passes through Ansible's temporary directory."""
+        paths = [dest, self._connection._shell.tmpdir or self._make_tmp_path()]
+        done = self._low_level_execute_command(" && ".join(removal_command(path, seconds) for path in paths))
+        if done["rc"] != 0:
+            cause = f"{done['stdout']} {done['stderr']}".strip()
+            raise AnsibleActionFail(f"{dest} was not copied, because systemd cannot start the timer that removes it again: {cause}")

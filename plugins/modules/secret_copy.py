@@ -38,6 +38,10 @@ options:
     description: The mode of the file on the host, as a quoted octal number. A number such as C(640) without quotes is refused.
     type: raw
     default: "0600"
+  lifetime:
+    description: After this many seconds, a timer of systemd removes O(dest), even if the run was killed. This needs root.
+    type: int
+    version_added: 0.4.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
   - holdfast.sso._control_node.attributes

@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
+import subprocess
 import tempfile
 import typing as t
 
@@ -107,7 +108,10 @@ class ControlNodeFiles:
             yield path
             return
         content = self.read(path)
-        with tempfile.TemporaryDirectory(prefix="holdfast-", dir=SHARED_MEMORY_DIR if os.path.isdir(SHARED_MEMORY_DIR) else None) as directory:
+        directory = tempfile.mkdtemp(prefix="holdfast-", dir=SHARED_MEMORY_DIR if os.path.isdir(SHARED_MEMORY_DIR) else None)
+        # The shell removes the directory when its input ends. That also happens if this process is killed, for example by Ctrl-C.
+        remover = ["/bin/sh", "-c", 'read -r _; rm -rf "$1"', "sh", directory]
+        with subprocess.Popen(remover, stdin=subprocess.PIPE, start_new_session=True):  # noqa: S603  a fixed script
             copy = os.path.join(directory, os.path.basename(path))
             with open(os.open(copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
                 stream.write(content)

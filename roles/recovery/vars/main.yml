@@ -11,7 +11,7 @@ _sso_dumped: "{{ hostvars[groups['_sso_dumped'] | default([inventory_hostname]) 
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
 _sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
 
-# Files here are in memory, so a reboot deletes them even if a killed run has left them (see vars/main.yml of the role master).
+# Files here are in memory, so that no disk keeps them (see vars/main.yml of the role master).
 _sso_memory: /dev/shm
 _sso_credentials_on_host: /run/holdfast-proof
 _sso_scratch: /var/cache/holdfast-proof

@@ -12,6 +12,7 @@
     # Files with secret values exist only in memory, also while they are copied.
     ansible_remote_tmp: /dev/shm
     _sso_on_server: "{{ __sso_original.path }}"
+    _sso_lifetime: "{{ 600 + 10 * _sso_original_files | length }}"
   block:
     - name: Make a directory for them in this server's memory
       ansible.builtin.tempfile:
@@ -35,6 +36,7 @@
       holdfast.sso.secret_copy:
         src: "{{ item }}"
         dest: "{{ _sso_on_server }}/{{ item | basename }}"
+        lifetime: "{{ _sso_lifetime }}"
         owner: "{{ sso_operator }}"
       loop: "{{ _sso_original_files + ([_sso_original_accounts] if _sso_original_accounts is file else []) }}"
       changed_when: false
@@ -44,6 +46,7 @@
       holdfast.sso.secret_copy:
         src: "{{ sso_original_passphrase_file | holdfast.sso.full_path }}"
         dest: "{{ _sso_on_server }}/.password"
+        lifetime: "{{ _sso_lifetime }}"
         owner: "{{ sso_operator }}"
       when: sso_original_passphrase_file is truthy
       changed_when: false
@@ -53,6 +56,7 @@
       holdfast.sso.secret_copy:
         src: "{{ sso_original_identity_file | holdfast.sso.full_path }}"
         dest: "{{ _sso_on_server }}/.key"
+        lifetime: "{{ _sso_lifetime }}"
         owner: "{{ sso_operator }}"
       when: sso_original_identity_file is truthy
       changed_when: false

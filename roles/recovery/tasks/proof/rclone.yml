@@ -10,6 +10,7 @@
     # With a slash at the end, the directory is made.
     dest: "{{ _sso_credentials_on_host }}/{{ 'rclone.conf' if item == _sso_rclone_config else 'rclone.d/' }}"
     owner: root
+    lifetime: 600  # a longer download is not disturbed, because rclone reads these files when it starts
   loop: "{{ [_sso_rclone_config] + __sso_rclone_files.paths }}"
   vars:
     ansible_remote_tmp: "{{ _sso_memory }}"
