@@ -100,7 +100,7 @@ RETURN = r"""
 host:
   description:
     - The host's C(platform), C(closed_ports), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
-      C(rights_check), C(sealing), C(unit), C(ledger), C(database) and C(restore_note).
+      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(database) and C(restore_note).
   returned: success
   type: dict
 server:
@@ -167,6 +167,7 @@ def main() -> None:
         **_host_state.read_builds(params["root"]),
         "accounts": _host_state.read_accounts(params["accounts"]),
         "rights_check": _host_state.read_rights_check(),
+        "may_become_master": bool(_host_state.find_lines(_host_state.CONFIG, r" *may_become_master *= *true")),
         "sealing": _host_state.read_sealing(params["pin_file"]),
         "unit": _host_state.read_unit(shell, params["fingerprints"]),
     }

@@ -18,7 +18,12 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE, Survey, new_environment_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups, ServerInfos
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
+    STANDBY_TOPOLOGY,
+    Groups,
+    ServerInfos,
+    abbreviate_names,
+)
 
 # Hosts of these groups are SSO servers too.
 SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
@@ -182,13 +187,14 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
             "remove it and add it (docs/operations/servers.md)"
         )
     unknown = [name for name in env.enrolled if name not in env.hosts("sso_servers") and name not in renamed]
-    # site.yml writes the list of servers that PostgreSQL lets in, but only if it manages PostgreSQL.
-    if unknown and env.engine == "postgresql":
+    if unknown and (env.engine == "postgresql" or set(unknown) & set(env.hosts("sso_clients"))):
         yield (
-            f"{_names_with_is_or_are(unknown)} enrolled in this environment and not in group sso_servers, and this run would lock out every server that the "
-            f"inventory does not name. Add {'it' if len(unknown) == 1 else 'them'} to the inventory; or remove what is gone: "
+            f"{_names_with_is_or_are(unknown)} enrolled in this environment and not in group sso_servers, so the inventory is partial or out of date. "
+            f"Add {'it' if len(unknown) == 1 else 'them'} to the inventory; or remove what is gone: "
             f"remove_server.yml -e sso_removed_server={unknown[0]}"
         )
+    if env.master in unknown:
+        yield f"{env.master} is the master, and not in group sso_servers: add it there, or promote another server (promote_master.yml -e sso_new_master=HOST)"
 
 
 def _silent_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
@@ -210,14 +216,9 @@ def _host_reachability_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
         yield f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master"
 
 
-def _abbreviate_name_list(names: t.Sequence[str], limit: int = 10) -> str:
-    """The first names, and the number of the others, because an environment can have hundreds of servers."""
-    return ", ".join(names) if len(names) <= limit else f"{', '.join(names[:limit])} and {len(names) - limit} more"
-
-
 def _names_with_is_or_are(names: t.Sequence[str]) -> str:
-    return f"{_abbreviate_name_list(names)} {'is' if len(names) == 1 else 'are'}"
+    return f"{abbreviate_names(names)} {'is' if len(names) == 1 else 'are'}"
 
 
 def _names_with_do_not(names: t.Sequence[str]) -> str:
-    return f"{_abbreviate_name_list(names)} {'does' if len(names) == 1 else 'do'} not"
+    return f"{abbreviate_names(names)} {'does' if len(names) == 1 else 'do'} not"

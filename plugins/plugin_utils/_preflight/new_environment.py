@@ -43,7 +43,9 @@ class Survey:
             return True
         if self.engine == "sqlite":
             return not set(self.holders) & set(self.having("sqlite"))
-        hosts = [self.parts[name] for name in self.groups.get("sso_database", ()) if name in self.parts]
+        names = list(self.groups.get("sso_database", ()))
+        used = names if set(names) == set(self.groups.get("sso_cluster", ())) else names[:1]  # without a cluster, servers use the first host
+        hosts = [self.parts[name] for name in used if name in self.parts]
         is_blank = bool(hosts) and all("postgresql" not in parts or "no postgresql database" in parts for parts in hosts)
         return is_blank and not self.having("database")
 

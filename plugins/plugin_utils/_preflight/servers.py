@@ -17,6 +17,11 @@ ServerInfos = t.Mapping[str, ServerInfo]  # by host
 Groups = t.Mapping[str, t.Sequence[str]]
 
 
+def abbreviate_names(names: t.Sequence[str], limit: int = 10) -> str:
+    """The first names, and the number of the others, because an environment can have hundreds of servers."""
+    return ", ".join(names) if len(names) <= limit else f"{', '.join(names[:limit])} and {len(names) - limit} more"
+
+
 def candidate_hosts(groups: Groups, topology: str) -> list[str]:
     """The hosts that can replace a lost master, in this order."""
     if topology != STANDBY_TOPOLOGY:

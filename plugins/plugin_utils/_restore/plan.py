@@ -57,8 +57,10 @@ class Restore:
 
     @property
     def candidates(self) -> list[str]:
-        """The hosts that may become the master, and that answer."""
+        """The hosts that may become the master, and that answer. The inventory may still list a promoted server as a plain one."""
         names = self.hosts("sso_master", "sso_standbys", "sso_cluster") or self.hosts("sso_servers")
+        if self.topology == STANDBY_TOPOLOGY:
+            names += [name for name, state in self.servers.items() if name not in names and state["host"].get("may_become_master")]
         return [name for name in names if name in self.servers]
 
     @functools.cached_property

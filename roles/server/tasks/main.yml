@@ -6,6 +6,12 @@
 - name: Install ssod
   ansible.builtin.import_tasks: install/main.yml
 
+- name: Warn of a master or a standby that the inventory lists as a plain server
+  holdfast.sso.refuse:
+    reasons: []
+    warnings: "{{ ansible_play_batch | map('extract', hostvars, '_sso_reason_to_keep') | select('defined') | select }}"
+  run_once: true
+
 - name: Configure and run ssod
   when: not _sso_is_predicting  # check mode stops on a host that lacks this version
   block:

@@ -58,13 +58,16 @@ _sso_sealing_previous: >-
   {{ (_sso_sealing_keys + [_sso_sealing_pin, _sso_sealing_token, _sso_sealing_file]) | reject('in', _sso_sealing_wanted)
      | select('in', __sso_state.host.files) }}
 
+# The inventory may be out of date. tasks/install/plan.yml records why a server keeps what a master needs.
+_sso_may_become_master: "{{ sso_may_become_master | bool or _sso_reason_to_keep | default('') != '' }}"
+
 _sso_snapshot_key: /etc/ssod/snapshot-key.json
 _sso_rclone_config: /etc/ssod/rclone.conf
 _sso_rclone_directory: /etc/ssod/rclone.d
 _sso_rclone_programs: [/usr/bin/rclone, /usr/local/bin/rclone]
 _sso_rclone_source: "{{ sso_snapshot_rclone_config | holdfast.sso.full_path }}"
 # The places to which this server writes, and the files for snapshots that it has and does not need.
-_sso_takes_snapshots: "{{ sso_snapshots | bool and sso_may_become_master | bool }}"
+_sso_takes_snapshots: "{{ sso_snapshots | bool and _sso_may_become_master }}"
 _sso_own_places: "{{ sso_snapshot_places | holdfast.sso.snapshot_places | map(attribute='path') | list if _sso_takes_snapshots else [] }}"
 _sso_snapshot_directories: "{{ _sso_own_places | select('abs') | list }}"
 _sso_snapshot_remotes: "{{ _sso_own_places | reject('abs') | list }}"

@@ -5,7 +5,7 @@
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
-    reasons: "{{ _sso_environment_errors + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors }}"
+    reasons: "{{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors }}"
     warnings: >-
       {{ _sso_host_problems.warnings + '_preflight.new_environment.new_environment_warnings' | holdfast.sso._decide(
            groups=groups, parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
@@ -16,6 +16,10 @@
     _sso_parts_by_host: >-
       {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_checked.parts')))
          | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
+    _sso_standby_errors: >-
+      {{ [] if _sso_restores_database else '_server.standby.new_standby_errors' | holdfast.sso._decide(
+           states=_sso_infos, listed=_sso_hosts | selectattr('_sso_is_listed') | map(attribute='inventory_hostname'),
+           servers=groups['sso_servers'], topology=sso_topology) }}
     _sso_environment_errors: >-
       {{ groups | holdfast.sso.environment_errors(
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),

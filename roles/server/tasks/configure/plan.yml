@@ -10,4 +10,4 @@
            lists_keys=_sso_lists_server_keys, keeps_certificate=__sso_signed.complete | default(false), is_added=_sso_is_added,
            check_mode=ansible_check_mode, only_files=_sso_restores_database) }}
   vars:
-    _sso_enrolment: {name: "{{ inventory_hostname }}", address: "{{ sso_address }}", may_become_master: "{{ sso_may_become_master | bool }}"}
+    _sso_enrolment: {name: "{{ inventory_hostname }}", address: "{{ sso_address }}", may_become_master: "{{ _sso_may_become_master }}"}

@@ -5,7 +5,7 @@
   holdfast.sso.server:
     name: "{{ inventory_hostname }}"
     address: "{{ sso_address }}"
-    may_become_master: "{{ sso_may_become_master }}"
+    may_become_master: "{{ _sso_may_become_master }}"
     caller: "{{ hostvars[_sso_signer].sso_operator | default(sso_operator) }}"
   become: true
   delegate_to: "{{ _sso_signer }}"

@@ -3,7 +3,7 @@
   holdfast.sso.server:
     name: "{{ inventory_hostname }}"
     address: "{{ sso_address }}"
-    may_become_master: "{{ sso_may_become_master }}"
+    may_become_master: "{{ _sso_may_become_master }}"
     caller: "{{ sso_operator }}"
   become: true
   register: __sso_enrolled

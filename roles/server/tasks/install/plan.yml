@@ -26,6 +26,9 @@
     _sso_rights_check: "{{ _sso_decided.rights_check }}"
     _sso_is_unconfigured: "{{ _sso_decided.is_new }}"
     _sso_is_predicting: "{{ _sso_decided.is_predicting }}"
+    _sso_reason_to_keep: >-
+      {{ '_server.standby.reason_to_keep' | holdfast.sso._decide(
+           name=inventory_hostname, state=__sso_state, is_listed=sso_may_become_master | bool, topology=sso_topology) }}
   vars:
     _sso_decided: >-
       {{ __sso_state | holdfast.sso.install_plan(

@@ -12,10 +12,12 @@
 
 - name: Record which servers would have a keyring after a start without the master
   ansible.builtin.set_fact:
-    # ssod keeps and opens a sealed copy only if sso_may_become_master is true. So both the old and the new value must be true.
+    # ssod opens a sealed copy only if it may become the master. A master that was configured as a plain server still has its file.
     _sso_keeps_copy: >-
-      {{ _sso_server.may_become_master | default(false) and sso_may_become_master | bool
-         and _sso_server.sealed_key_id | default('', true) == _sso_server.key_id | default(none) }}
+      {{ _sso_may_become_master
+         and (_sso_server.sealed_key_id | default('', true) == _sso_server.key_id if _sso_server.may_become_master | default(false)
+              else _sso_server.master | default('') == inventory_hostname and 'keyring' in __sso_state.host.parts) }}
+    _sso_becomes_plain: "{{ not _sso_may_become_master }}"
     # After a restore, only the new database names the master. A server must restart to reach it.
     _sso_finds_master: "{{ _sso_restored_master is defined and not __sso_before.database.reachable | default(false) }}"
   vars:
@@ -27,7 +29,7 @@
     reasons: >-
       new settings or a new version wait for a restart of ssod, and no server was restarted: {{ inventory_hostname }} cannot reach the
       master ({{ _sso_server.master | default('nobody', true) }}), and a restart would delete the keyring with which it decrypts.
-      Bring the master back or promote a standby first (promote_master.yml -e sso_new_master=HOST), then run this again
+      Bring the master back or promote a server first (promote_master.yml -e sso_new_master=HOST), then run this again
   vars:
     _sso_server: "{{ __sso_before.server | default({}) }}"
   when:

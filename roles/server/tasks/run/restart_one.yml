@@ -14,7 +14,7 @@
   holdfast.sso.refuse:
     reasons: >-
       the master was lost during this run: {{ _sso_restarting }} was not restarted, because it would lose the keyring with which it
-      decrypts, and no server after it was restarted. Bring the master back or promote a standby (promote_master.yml -e sso_new_master=HOST),
+      decrypts, and no server after it was restarted. Bring the master back or promote a server (promote_master.yml -e sso_new_master=HOST),
       then run this again
   vars:
     _sso_server: "{{ __sso_now.server | default({}) }}"
@@ -22,6 +22,18 @@
   when:
     - not (hostvars[_sso_restarting]._sso_keeps_copy or hostvars[_sso_restarting]._sso_finds_master)
     - _sso_server.key_id | default('', true) != '' and _sso_server.state != 'attached'
+
+- name: Keep a standby that has become the master during this run
+  delegate_to: "{{ _sso_restarting }}"
+  run_once: true
+  when: hostvars[_sso_restarting]._sso_becomes_plain and __sso_now.server.master | default('') == _sso_restarting and sso_topology == 'standby_promotion'
+  block:
+    - name: Let ssod become the master again
+      ansible.builtin.import_tasks: standby/allow.yml
+
+    - name: Refuse to restart the master as a plain server
+      holdfast.sso.refuse:
+        reasons: "{{ _sso_restarting }} has become the master during this run, and was not restarted as a plain server: run this again"
 
 - name: Make this version the current one
   ansible.builtin.command:
