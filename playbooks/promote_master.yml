@@ -17,4 +17,5 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: promote
-      run_once: true  # with hundreds of servers, even skipped tasks take time
+      # One host runs the role, because with hundreds of servers even skipped tasks take time. A plain server needs its own variables.
+      when: inventory_hostname == (sso_new_master if sso_new_master | default('') in ansible_play_hosts else ansible_play_hosts | first)

@@ -48,6 +48,16 @@ DOCUMENTATION:
     expected_epoch:
       description: The epoch in which the promotion was requested (a number that rises with each change of the master).
       type: int
+    hostvars:
+      description: The variables of all hosts.
+      type: dict
+      default: {}
+      version_added: 0.4.0
+    is_left_out:
+      description: Whether C(--limit) leaves the host out.
+      type: bool
+      default: false
+      version_added: 0.4.0
 
 EXAMPLES: |
   - name: Refuse the promotion, with every reason

@@ -93,39 +93,13 @@ restored:
       elements: str
 """
 
-import base64
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_ARGUMENT_SPEC, try_backup_credentials
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
-SPEC: dict[str, t.Any] = {
-    **PASSPHRASE_ARGUMENT_SPEC,
-    "path": {"type": "path", "required": True},
-    # As for passphrase_file: the path is not secret.
-    "identity_file": {"type": "path", "no_log": False},
-    "share_files": {"type": "list", "elements": "path", "no_log": False},
-}
-# In bytes. ssod accepts a backup of 1,000,000 bytes, which may have been saved as UTF-16 text.
-MAX_BACKUP_BYTES = 4_000_000
-RESTORE_CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "identity_file", "share_files"]
-
-
-def read_backup_as_base64(path: str) -> str:
-    """The backup file in base64. A missing file is an error."""
-    if os.path.isfile(path) and os.path.getsize(path) > MAX_BACKUP_BYTES:
-        raise SsodError("file-unusable", f"{path} is larger than any backup", "name the backup itself")
-    content = read_file_if_exists(path)
-    if content is None:
-        raise SsodError(
-            "file-unusable",
-            f"there is no backup file {path} on this host",
-            "copy it here; its location was recorded (GET /v1/status: backup_place)",
-        )
-    return base64.b64encode(content).decode("ascii")
+SPEC: dict[str, t.Any] = BACKUP_SPEC
 
 
 def plan_secret_restore(response: t.Mapping[str, t.Any], path: str) -> ChangePlan:
@@ -135,12 +109,10 @@ def plan_secret_restore(response: t.Mapping[str, t.Any], path: str) -> ChangePla
 
 
 def main() -> None:
-    module = SsoModule(SPEC, returns="restored", mutually_exclusive=[RESTORE_CREDENTIAL_OPTIONS], required_one_of=[RESTORE_CREDENTIAL_OPTIONS])
+    module = SsoModule(SPEC, returns="restored", **BACKUP_RULES)
     with module.reporting_errors():
-        path = os.path.abspath(module.params["path"])
-        body = {"backup": read_backup_as_base64(path), "dry_run": module.check_mode}
-        response = try_backup_credentials(module, lambda key: module.api.post("secret", "restore", body={**body, **key}))
-        plan = plan_secret_restore(response, path)
+        response = send_backup(module, "restore", dry_run=module.check_mode)
+        plan = plan_secret_restore(response, os.path.abspath(module.params["path"]))
         after = plan.predicted
         module.exit_with_diff(plan, {} if plan.changed else after, after)
 

@@ -35,9 +35,11 @@ def kill_after_tasks(env: Environment, count: int, playbook: str, *arguments: st
     return points.read_text(encoding="utf-8").splitlines()[-1] if run.code else None
 
 
-def kill_until_it_finishes(env: Environment, playbook: str = "site", *arguments: str) -> Iterator[str]:
+def kill_until_it_finishes(env: Environment, playbook: str = "site", *arguments: str, after_every_change: bool = False) -> Iterator[str]:
     """Yields the point of each kill, before the next run starts. The last run must succeed."""
-    with _interrupting(env) as points:
+    with _interrupting(env, **({"HOLDFAST_INTERRUPT": "all"} if after_every_change else {})) as points:
+        if after_every_change:
+            points.unlink(missing_ok=True)
         while (run := env.run_playbook(playbook, *arguments, check=False)).code == -signal.SIGKILL:
             yield points.read_text(encoding="utf-8").splitlines()[-1]
     if run.code != 0:

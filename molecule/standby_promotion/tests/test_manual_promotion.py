@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -36,14 +37,6 @@ def outage(env: Environment, probes: Probes, require_promotion: Callable[[str], 
     env.power("off", old)
     yield state
     probes.boot(old)
-
-
-def test_promotion_of_a_plain_server_is_refused(env: Environment) -> None:
-    master = env.master_and_standby()[0]
-    epoch = env.server(master)["epoch"]
-    assert "may_become_master" in env.run_failing_playbook("promote_master", "-e", "sso_new_master=s1").output
-    assert env.server("s1")["epoch"] == epoch
-    assert env.server(master)["mastership"] == "active"
 
 
 def test_refusal_to_encrypt_names_the_lost_master_and_the_next_step(env: Environment, outage: Outage) -> None:
@@ -96,3 +89,16 @@ def test_promoting_the_master_again_changes_nothing(env: Environment, outage: Ou
 
 def test_site_changes_nothing_after_a_promotion(env: Environment) -> None:
     assert env.run_playbook("site").changed == 0
+
+
+def test_loser_of_two_simultaneous_runs_names_the_winner(env: Environment, outage: Outage) -> None:
+    """The first run is frozen after its checks, and wakes up when the second one has ended."""
+    loser = next(host for host in ("m1", "m2", "s2") if host not in (outage.old, outage.new))
+    with env.start_playbook("promote_master", "-e", f"sso_new_master={loser}") as first:
+        first.wait_for_output("Test the activation without carrying it out")
+        first.process.send_signal(signal.SIGSTOP)
+        env.run_playbook("promote_master", "-e", f"sso_new_master={outage.old}")
+        first.process.send_signal(signal.SIGCONT)
+        assert first.process.wait() == 2
+    assert f"{outage.old} has just become the master" in first.output
+    assert env.master_and_standby()[0] == outage.old

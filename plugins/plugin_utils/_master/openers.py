@@ -11,6 +11,8 @@ from __future__ import annotations
 import os
 import typing as t
 
+_VARIABLES = {"passphrase": "sso_backup_passphrase_file", "share": "sso_backup_share_files", "identity": "sso_backup_identity_file"}
+
 
 def choose_openers(*, protection: str, passphrase_file: str, share_files: t.Sequence[str], identity_file: str) -> dict[str, t.Any]:
     """The `kind` (passphrase, share or identity), the `files` on the control node, and an `error` if one of them is missing, or ""."""
@@ -22,3 +24,9 @@ def choose_openers(*, protection: str, passphrase_file: str, share_files: t.Sequ
     missing = [each for each in files if not os.path.isfile(each)]
     advice = ", ".join(filter(None, missing)) or "set sso_backup_identity_file or sso_backup_share_files"
     return {"kind": kind, "files": files, "error": f"what opens the backup is not on this control node: {advice}" if missing else ""}
+
+
+def describe_openers(*, openers: t.Mapping[str, t.Any], reminder: object = None) -> list[str]:
+    """What a person needs to know if the `openers` of `choose_openers` were wrong."""
+    used = f"the {openers['kind']} came from {', '.join(openers['files'])} (to use another one, set {_VARIABLES[openers['kind']]})"
+    return [used, *([f"the reminder of the backup is: {reminder}"] if reminder else [])]

@@ -9,11 +9,16 @@
 from __future__ import annotations
 
 import dataclasses
+import hashlib
 import os
+import pathlib
+import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import list_backups
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.openers import choose_openers
+from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import read_description
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient, list_backups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.openers import choose_openers, describe_openers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 
 Fields = t.Mapping[str, t.Any]
 
@@ -51,11 +56,18 @@ def restore_errors(*, host: str, servers: t.Sequence[str], infos: t.Mapping[str,
         return [f"sso_restore_host is {host or 'not set'}: name a server of group sso_servers with -e sso_restore_host=HOST"]
     if "server" not in info:
         return [f"ssod does not answer on {host}: start it there (systemctl status ssod)"]
+    if info["server"].get("may_become_master") is False:
+        return [
+            f"{host} is a plain server, which stores no master secret. To restore the secret there and make it the master, run"
+            f" promote_master.yml -e sso_new_master={host}"
+            if info["server"].get("managed_by") != "cluster"
+            else f"{host} is a plain server, which stores no master secret: name a member of the cluster"
+        ]
     if not info["environment"]:
         detail = info["database"].get("detail") or "no detail"
-        return [f"{host} cannot reach the SSO database, which decides whether a backup fits ({detail}): bring it back first"]
+        return [f"{host} cannot reach the SSO database, which decides whether a backup fits ({detail}): bring it back first. If it is lost, {RESTORE}"]
     missing = f"there is no backup of {info['environment'].get('current_key_id')} in {directory}: name a file with -e sso_restore_file=FILE"
-    return [each for each in ("" if backup["exists"] else missing, backup["openers"]["error"]) if each]
+    return [each for each in ("" if backup["exists"] else _missing_named_file(backup) or missing, backup["openers"]["error"]) if each]
 
 
 def candidate_errors(*, host: str, key_id: str, backup: Fields, directory: str) -> list[str]:
@@ -63,9 +75,45 @@ def candidate_errors(*, host: str, key_id: str, backup: Fields, directory: str) 
     errors = []
     if not backup["exists"]:
         errors.append(
-            f"{host} holds no copy of the master secret {key_id}, and there is no backup of it in {directory}: bring one, or name it with"
-            " -e sso_restore_file=FILE"
+            _missing_named_file(backup)
+            or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it in {directory}: bring one, or name it with"
+            " -e sso_restore_file=FILE (docs/runbooks/sealed-copy-missing.md)"
         )
     if backup["openers"]["error"]:
         errors.append(f"{host} needs a restore, and {backup['openers']['error']}")
     return errors
+
+
+def _missing_named_file(backup: Fields) -> str:
+    return f"sso_restore_file is {backup['file']}, which is not a file on this control node" if backup["file"] else ""
+
+
+def backup_errors(*, result: Fields, backup: Fields) -> list[str]:
+    """Why the host has refused the backup. `result` is that of the module, which has seen only temporary copies of the files."""
+    if "restored" in result or "key_ids" in result:
+        return []
+    files = [f"the backup was {backup['file']} (to use another one, add -e sso_restore_file=FILE)"]
+    if result.get("problem") in ("wrong-passphrase", "shares-refused", "credential-unusable", "invalid-value"):
+        files += describe_openers(openers=backup["openers"], reminder=read_description(backup["file"]).get("reminder"))
+        return [result["msg"].partition(" Next: ")[0], *files]
+    return [result["msg"], *files]
+
+
+def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: Fields, directory: str) -> dict[str, t.Any]:
+    """The `recipients` of a new key for snapshots, and the `sha256` of the restored backup. Empty if the key's protection is not known.
+
+    The recipients never come from the description of the backup, because nothing authenticates it.
+    """
+    wanted = [find_shares_recipient(directory, shares)] if shares else list(recipients)
+    if None in wanted or not (wanted or backup["openers"]["kind"] == "passphrase"):
+        return {}
+    return {"recipients": wanted, "sha256": hashlib.sha256(pathlib.Path(backup["file"]).read_bytes()).hexdigest()}
+
+
+def explain_proof(*, proof: Fields, openers: Fields, backup: str) -> Fields:
+    """If a proof of the role recovery was refused for its key, name the files. `backup` has the reminder, and may be empty."""
+    if not re.search("passphrase|identity|recipient|share", proof.get("refused", "").partition("\n")[0]):
+        return proof
+    reason, _newline, rest = proof["refused"].partition("\n")
+    described = describe_openers(openers=openers, reminder=backup and read_description(backup).get("reminder"))
+    return {**proof, "refused": "\n".join(filter(None, ["; ".join([reason, *described]), rest]))}

@@ -16,13 +16,19 @@ import dataclasses
 import re
 import typing as t
 
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
     Groups,
     ServerInfo,
+    abbreviate_names,
     candidate_hosts,
 )
+
+# ssod refuses to activate a plain server with this condition. The promotion removes its cause.
+PLAIN_SERVER_CONDITION = "server.may_become_master is false in its configuration"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,6 +45,8 @@ class PromotionPreflight:
     cluster: str = ""
     restore: t.Sequence[str] = ()
     expected_epoch: str | int | None = None
+    hostvars: t.Mapping[str, t.Mapping[str, t.Any]] = dataclasses.field(default_factory=dict)
+    is_left_out: bool = False
 
     @property
     def environment(self) -> t.Mapping[str, t.Any]:
@@ -50,18 +58,52 @@ class PromotionPreflight:
 
     @property
     def other_candidates_text(self) -> str:
-        """The other hosts that can be the master, for messages."""
-        return ", ".join(sorted(name for name in candidate_hosts(self.groups, self.topology) if name != self.host)) or "none"
+        """The other hosts that can be the master, for messages. Standbys come first."""
+        plain = sorted(self.groups.get("sso_servers", ())) if self.topology == STANDBY_TOPOLOGY else []
+        names = dict.fromkeys([*sorted(candidate_hosts(self.groups, self.topology)), *plain])
+        return abbreviate_names([name for name in names if name != self.host]) or "none"
 
     @property
     def is_already_master(self) -> bool:
         return self.environment.get("master") == self.host and self.server.get("mastership") == "active"
 
     @property
+    def enrolment(self) -> t.Mapping[str, t.Any]:
+        return next((each for each in self.look.get("servers") or () if each["name"] == self.host), {})
+
+    @property
+    def is_listed(self) -> bool:
+        """Whether the inventory lets the host become the master."""
+        default = self.host in candidate_hosts(self.groups, self.topology) or len(self.groups.get("sso_servers", ())) == 1
+        return bool(boolean(self.hostvars.get(self.host, {}).get("sso_may_become_master", default), strict=False))
+
+    @property
+    def needs_restart(self) -> bool:
+        """Whether ssod runs as a plain server."""
+        return self.topology == STANDBY_TOPOLOGY and self.server.get("may_become_master") is False
+
+    @property
+    def becomes_standby(self) -> bool:
+        """The enrolment changes last. So this is also true if an earlier run was interrupted."""
+        return self.needs_restart or (self.topology == STANDBY_TOPOLOGY and self.enrolment.get("may_become_master") is False)
+
+    @property
+    def has_working_master(self) -> bool:
+        """Whether the master has answered the host just now. A server still counts as attached for seconds after a power cut."""
+        peers = (self.look.get("everywhere") or {}).get("servers") or ()
+        is_serving = any(each["answers"] and each["mastership"] == "active" and each["name"] != self.host for each in peers)
+        return is_serving and self.server.get("state") == "attached"
+
+    @property
     def needs_restore(self) -> bool:
-        """Whether the host lacks the secret that the database names as current."""
+        """Whether the host lacks the secret that the database names as current, or may lack it after its restart."""
         key_id = self.environment.get("current_key_id")
-        return bool(key_id) and not self.is_already_master and key_id not in (self.server.get("held_key_ids") or ())
+        if not key_id:
+            return False
+        if self.needs_restart:
+            has_sealed_copy = self.server.get("sealed_key_id") == key_id and not self.server["sealing"]["cache"]
+            return not (has_sealed_copy or self.has_working_master)
+        return not self.is_already_master and key_id not in (self.server.get("held_key_ids") or ())
 
 
 def plan_promotion(promotion: PromotionPreflight) -> dict[str, t.Any]:
@@ -75,7 +117,11 @@ def plan_promotion(promotion: PromotionPreflight) -> dict[str, t.Any]:
         "key_id": environment.get("current_key_id") or "",
         "old_master": old_master,
         "old_master_acts": is_other_server and master_is_active(environment),
-        "is_done": promotion.is_already_master,
+        "is_done": promotion.is_already_master and not promotion.needs_restart,
+        "is_listed": promotion.is_listed,
+        "becomes_standby": promotion.becomes_standby,
+        "needs_restart": promotion.needs_restart,
+        "has_working_master": promotion.has_working_master,
         "needs_restore": promotion.needs_restore,
         # The resource that the cluster must move. The master follows the database.
         "resource": promotion.moved if promotion.topology == "database_cluster" else "sso-master-clone",
@@ -92,6 +138,8 @@ def promotion_errors(promotion: PromotionPreflight) -> list[str]:
     if not promotion.server:
         reason = promotion.look.get("msg") or "no reason is known"
         return [f"{host} does not answer: {reason}. Others that can be the master: {alternatives}", *_cluster_promotion_errors(promotion)]
+    if promotion.server.get("removed"):
+        return [f"{host} was removed from the environment, and must not get the master secret. Others that can be the master: {alternatives}"]
     return [error for check in PROMOTION_CHECKS for error in check(promotion)]
 
 
@@ -120,13 +168,41 @@ def _is_online_with_quorum(output: str) -> bool:
 def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     database = promotion.look["database"]
     if not database["reachable"]:
-        yield f"the SSO database cannot be reached from {promotion.host}: {database.get('detail') or 'no detail'}"
+        yield (
+            f"the SSO database cannot be reached from {promotion.host}: {database.get('detail') or 'no detail'}. Bring it back. If it is lost,"
+            f" {RESTORE}, which also makes a server the master"
+        )
+
+
+def _plain_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
+    host = promotion.host
+    if not promotion.becomes_standby:
+        return
+    variables = promotion.hostvars.get(host, {})
+    if "sso_may_become_master" in variables and not promotion.is_listed:
+        yield f"sso_may_become_master is false for {host}: remove that from the inventory, or choose one of {promotion.other_candidates_text}"
+    if promotion.server["name"] != host:
+        yield f"the server on host {host} is {promotion.server['name']}: correct ansible_host of {host} in the inventory"
+    if promotion.server["managed_by"] == "cluster":
+        yield f"sso_topology is {STANDBY_TOPOLOGY}, but {host} says that a cluster chooses the master: use the inventory that has set it up"
+    if not promotion.needs_restart:
+        return
+    if promotion.is_left_out:
+        yield f"{host} must first become a standby, and --limit leaves it out: run this without --limit"
+    standbys = [promotion.hostvars.get(name, {}) for name in candidate_hosts(promotion.groups, promotion.topology)]
+    if standbys and all(map(_seals_with_device, standbys)) and not any(name in variables for name in ("sso_sealing_provider", "sso_sealing_with_key")):
+        yield (
+            f"all standbys seal the keyring with a TPM2 or a token, and the inventory does not say how {host} seals it: move it into group"
+            " sso_standbys, or set its sealing. To accept a key that may be on its disk, add -e sso_sealing_with_key=auto"
+        )
+
+
+def _seals_with_device(variables: t.Mapping[str, t.Any]) -> bool:
+    return variables.get("sso_sealing_provider") == "pkcs11" or "tpm2" in variables.get("sso_sealing_with_key", "")
 
 
 def _secret_restore_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     if promotion.needs_restore:
-        if not promotion.server["may_become_master"]:
-            yield f"{promotion.host} may not become master: put it into group sso_standbys and run site.yml, or choose a standby"
         yield from promotion.restore
 
 
@@ -144,8 +220,16 @@ def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     dry_run = promotion.trial or {}
     # An older ssod does not support this test before a restore. The test is repeated after the restore.
     if dry_run.get("problem", "malformed-request") != "malformed-request":
-        yield from dry_run.get("conditions") or [dry_run["msg"]]
+        conditions = dry_run.get("conditions") or [dry_run["msg"]]
+        yield from (each for each in conditions if not (promotion.needs_restart and each == PLAIN_SERVER_CONDITION))
 
 
 # The conditions for a host that answers, in the order of their messages.
-PROMOTION_CHECKS = (_cluster_promotion_errors, _unreachable_database_errors, _secret_restore_errors, _unexpected_epoch_errors, _promotion_dry_run_errors)
+PROMOTION_CHECKS = (
+    _cluster_promotion_errors,
+    _unreachable_database_errors,
+    _plain_server_errors,
+    _secret_restore_errors,
+    _unexpected_epoch_errors,
+    _promotion_dry_run_errors,
+)

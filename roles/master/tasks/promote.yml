@@ -16,13 +16,27 @@
 - name: Refuse a promotion that cannot work
   ansible.builtin.import_tasks: promote/preflight.yml
 
+- name: Make a plain server a standby
+  ansible.builtin.include_tasks: promote/make_standby.yml
+  when: _sso_promotion.becomes_standby
+
+# An interrupted site.yml may have written ssod.toml for a plain server, and the new master would stop at its next start.
+- name: Keep a standby that the inventory lists as a plain server
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: standby/allow
+    apply:
+      delegate_to: "{{ _sso_candidate }}"
+      run_once: true
+  when: not (_sso_promotion.is_listed or _sso_promotion.needs_restart or _sso_is_cluster)
+
 - name: Promote
   when: not _sso_promotion.is_done
   block:
     # Do this before the old master steps down. If the backup cannot be decrypted, the old master stays.
     - name: Give the new master the master secret
       ansible.builtin.include_tasks: promote/restore_secret.yml
-      when: _sso_promotion.needs_restore
+      when: _sso_promotion.needs_restore and not _sso_promotion.becomes_standby
 
     - name: Step down the old master
       ansible.builtin.import_tasks: promote/step_down.yml

@@ -5,13 +5,20 @@ _sso_backup_passphrase_file: "{{ sso_backup_passphrase_file | holdfast.sso.full_
 # The name of the environment as a part of a file's name. It may be CUSTOMER/PLACE.
 _sso_environment_in_file: "{{ sso_environment | string | replace('/', '-') }}"
 _sso_backup_on_host: "{{ sso_backup_host_dir }}/{{ _sso_environment_in_file }}.age"
-# Secret files on a host are only in memory, so a reboot deletes them even if a killed run has left them. Ansible first copies a file to
+# Secret files on a host are only in memory, so that no disk keeps them. Ansible first copies a file to
 # ansible_remote_tmp, which is on a disk by default, so the tasks set it to this directory. Do not use a new directory below /dev/shm:
 # it would not have the sticky bit, which protects Ansible's files from other users.
 _sso_memory: /dev/shm
 _sso_credential_on_host: /run/holdfast-credential
 _sso_shares_on_host: /run/holdfast-shares
-_sso_backup_on_host_for_restore: /run/holdfast-restore.age
+_sso_backup_on_host_for_restore: /run/holdfast-restore-{{ _sso_restore_id }}.age
+# The host removes such a file after this many seconds, even if the run was killed.
+_sso_secret_lifetime: 120
+
+# The switches of tasks/restore/on_host.yml.
+_sso_only_checks_backup: false
+_sso_is_restore_optional: false
+_sso_makes_snapshot_key: false
 
 # Short names for what the inventory says.
 _sso_is_cluster: "{{ sso_topology != 'standby_promotion' }}"
@@ -40,6 +47,7 @@ _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is de
 # Short names for the results of other tasks. _sso_infos has the answer of each host, and _sso_status that of tasks/ask_one_server.yml.
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_status: "{{ __sso_status.results | selectattr('server', 'defined') | last | default({}) }}"
+_sso_candidate_info: "{{ __sso_candidate_peers if __sso_candidate_peers.server is defined else __sso_candidate_look }}"
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"
 _sso_is_rotating: "{{ _sso_next_key_id != '' or (__sso_prepared | default({})) is changed }}"

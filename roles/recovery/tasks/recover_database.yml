@@ -39,9 +39,6 @@
       changed_when: false
       diff: false
 
-    - name: Copy what opens the backup to the host
-      ansible.builtin.import_tasks: proof/openers.yml
-
     - name: Restore the dump, under another name
       ansible.builtin.shell: "set -eu; umask 077; cd /\n{{ _sso_engine.restore }}"
       changed_when: true
@@ -57,12 +54,25 @@
       register: __sso_signatures
       changed_when: false
 
+    - name: Copy what opens the backup to the host
+      ansible.builtin.import_tasks: proof/openers.yml
+
     - name: Prove that the backup opens it
       ansible.builtin.command:
         argv: "{{ _sso_opening + ['exec ' ~ _sso_words, _sso_prover, 'secret', 'prove'] + _sso_opened_with }}"
         stdin: "-"  # any text, so that systemd gets a pipe, as in proof/run.yml
       register: __sso_recovery_proof
       changed_when: false
+      failed_when: false  # the next task reports it, with the names of the files on the control node
+
+    - name: Refuse a backup that does not open it
+      holdfast.sso.refuse:
+        heading: the recovery was refused, and there is no environment yet
+        reasons: >-
+          {{ _sso_recover_secret }} does not open {{ _sso_recover_dump }}:
+          {{ ('_master.restore.explain_proof' | holdfast.sso._decide(
+                proof={'refused': __sso_recovery_proof.stderr ~ __sso_recovery_proof.stdout}, openers=_sso_opener, backup=_sso_recover_secret)).refused }}
+      when: __sso_recovery_proof.rc != 0
 
     - name: Check which of its groups exist here
       ansible.builtin.command:
@@ -96,6 +106,9 @@
           {%- endfor -%}
           {%- endfor -%}
           {{ missing }}
+
+    - name: Copy what opens the backup to the host again
+      ansible.builtin.import_tasks: proof/openers.yml
 
     - name: Prepare it for the new servers
       ansible.builtin.command:

@@ -27,6 +27,7 @@
       holdfast.sso.secret_copy:
         src: "{{ _sso_backup_passphrase_file }}"
         dest: "{{ _sso_credential_on_host }}"
+        lifetime: "{{ _sso_secret_lifetime }}"
         owner: "{{ _sso_master_operator }}"
       vars:
         ansible_remote_tmp: "{{ _sso_memory }}"

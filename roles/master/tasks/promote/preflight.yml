@@ -35,8 +35,9 @@
     heading: the promotion was refused, and nothing was changed
     reasons: >-
       {{ _sso_candidate | holdfast.sso.promotion_errors(
-           groups=groups, look=__sso_candidate_look, trial=__sso_dry_run, topology=sso_topology, database=sso_database_engine | default('postgresql'),
+           groups=groups, look=_sso_candidate_info, trial=__sso_dry_run, topology=sso_topology, database=sso_database_engine | default('postgresql'),
            moved=sso_cluster_database_resource, cluster=__sso_cluster.stdout | default(''), restore=_sso_restore_errors,
+           hostvars=hostvars, is_left_out=_sso_candidate not in ansible_play_hosts_all,
            expected_epoch=sso_expected_epoch | int if sso_expected_epoch is defined and sso_expected_epoch is not none else none) }}
   vars:
     _sso_restore_errors: >-

@@ -1,4 +1,20 @@
 ---
+- name: Fail if another run has replaced the new master already
+  holdfast.sso.refuse:
+    heading: "{{ _sso_candidate }} was the master only for a moment"
+    reasons: "{{ '_master.promotion_steps.overruled_errors' | holdfast.sso._decide(host=_sso_candidate, info=__sso_proof) }}"
+  run_once: true
+
+- name: Check whether a former plain server has a key for snapshots
+  holdfast.sso.master_state_info:
+    caller: "{{ _sso_candidate_operator }}"
+  become: true
+  delegate_to: "{{ _sso_candidate }}"
+  run_once: true
+  register: __sso_promoted_state
+  failed_when: false  # the last task reports an ssod that does not answer
+  when: (_sso_promotion.becomes_standby or not _sso_promotion.is_listed) and not ansible_check_mode
+
 - name: Report
   ansible.builtin.debug:
     msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"

@@ -22,7 +22,10 @@
 
 - name: Record the result
   ansible.builtin.set_fact:
-    _sso_proof: "{{ __sso_proof_run.stdout | from_json if __sso_proof_run.rc == 0 else {'refused': _sso_words} }}"
+    _sso_proof: >-
+      {{ '_master.restore.explain_proof' | holdfast.sso._decide(
+           proof=__sso_proof_run.stdout | from_json if __sso_proof_run.rc == 0 else {'refused': _sso_words}, openers=_sso_opener,
+           backup='' if _sso_proved_engine == 'snapshot' else _sso_proved_secret) }}
   vars:
     _sso_words: >-
       the proof did not run on {{ inventory_hostname }} (status {{ __sso_proof_run.rc }}; journalctl -u {{ _sso_proof_unit }} there says more):

@@ -11,6 +11,8 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
 
+from ssod.core.ha.eligibility import PLAIN_SERVER_MESSAGE
+
 FILTERS = FilterModule().filters()
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2", "m3"], "sso_servers": ["m1", "m2", "m3", "s1"]}
 CLUSTER = {"sso_cluster": ["m1", "m2"], "sso_servers": ["m1", "m2", "s1"]}
@@ -45,6 +47,14 @@ def promote(info: dict[str, t.Any], host: str = "m2", **arguments: t.Any) -> lis
     return FILTERS["promotion_errors"](host, look=info, **{"groups": GROUPS, **arguments})
 
 
+def plain(**changes: t.Any) -> dict[str, t.Any]:
+    info = server_info(may_become_master=False)
+    return info | {"server": info["server"] | {"name": "s1", "state": "detached", "sealing": {"cache": None}} | changes}
+
+
+NO_BACKUP = {"restore": ["no backup"]}
+MASTER_ANSWERS = {"everywhere": {"servers": [{"name": "m1", "answers": True, "mastership": "active"}]}}
+WITH_TPM = {name: {"sso_sealing_with_key": "tpm2"} for name in ("m1", "m2", "m3")}
 LOST_DATABASE = {"database": {"reachable": False, "detail": "timeout"}, "environment": None}
 PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "a fit standby": (promote(server_info()), []),
@@ -54,7 +64,22 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "no database": (promote(server_info(**LOST_DATABASE)), ["cannot be reached from m2: timeout"]),
     "no keyring, and a backup": (promote(server_info(held=())), []),
     "no keyring, and no backup": (promote(server_info(held=()), restore=["there is no backup"]), ["there is no backup"]),
-    "no keyring, and no standby": (promote(server_info(held=(), may_become_master=False)), ["may not become master: put it into group sso_standbys"]),
+    "a lost database": (promote(server_info(**LOST_DATABASE)), ["If it is lost, run restore_database.yml"]),
+    "a plain server, and a backup": (promote(plain(), "s1", trial={"problem": "activation-refused", "conditions": [PLAIN_SERVER_MESSAGE]}), []),
+    "a plain server with a full disk": (promote(plain(), "s1", trial={"problem": "x", "conditions": [PLAIN_SERVER_MESSAGE, "full"]}), ["full"]),
+    "a plain server with the keyring only in memory": (promote(plain(), "s1", **NO_BACKUP), ["no backup"]),
+    "a plain server that has not noticed the loss": (promote(plain(state="attached"), "s1", **NO_BACKUP), ["no backup"]),
+    "a plain server whose master answers": (promote(plain(state="attached") | MASTER_ANSWERS, "s1", **NO_BACKUP), []),
+    "a plain server that its master refuses": (promote(plain() | MASTER_ANSWERS, "s1", **NO_BACKUP), ["no backup"]),
+    "a plain server that has sealed its keyring": (promote(plain(sealed_key_id=KEY), "s1", **NO_BACKUP), []),
+    "a plain server with a cache": (promote(plain(sealed_key_id=KEY, sealing={"cache": {"max_age_seconds": 9}}), "s1", **NO_BACKUP), ["no backup"]),
+    "a removed server": (promote(plain(removed=True) | LOST_DATABASE, "s1"), ["s1 was removed"]),
+    "a forbidden server": (promote(plain(), "s1", hostvars={"s1": {"sso_may_become_master": "no"}}), ["sso_may_become_master is false for s1"]),
+    "a host with another server": (promote(plain(name="s2"), "s1"), ["the server on host s1 is s2"]),
+    "a plain server of a cluster": (promote(plain(managed_by="cluster"), "s1"), ["a cluster chooses the master"]),
+    "a plain server outside --limit": (promote(plain(), "s1", is_left_out=True), ["without --limit"]),
+    "a weaker sealing by accident": (promote(plain(), "s1", hostvars=WITH_TPM), ["does not say how s1 seals"]),
+    "a weaker sealing on purpose": (promote(plain(), "s1", hostvars=WITH_TPM | {"s1": {"sso_sealing_with_key": "auto"}}), []),
     "what ssod has against it": (promote(server_info(), trial={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
     "an ssod that knows no trial": (promote(server_info(), trial={"problem": "malformed-request", "msg": "x"}), []),
     "another epoch": (promote(server_info(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),

@@ -1,0 +1,62 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Judges the results of the steps of a promotion. _preflight/promotion.py decides whether it may start."""
+
+from __future__ import annotations
+
+import typing as t
+
+Fields = t.Mapping[str, t.Any]
+
+
+def enrolment_errors(*, host: str, info: Fields, dry_run: Fields) -> list[str]:
+    """Why the enrolment must not be signed as a standby's. Only a server with the keyring can tell a forged or removed one."""
+    if not info["environment"]:
+        return [f"{host} has lost the SSO database: run this again when it is back"]
+    enrolment = next((each for each in info["servers"] if each["name"] == host), None)
+    can_verify = (info["rights"] or {}).get("checked") and info["server"]["key_id"]
+    if info["server"]["removed"] or enrolment is None or (can_verify and not enrolment.get("signed")):
+        return [
+            f"{host} was removed, or its enrolment has no valid signature (docs/runbooks/rows-rejected.md). It stores the keyring now: promote"
+            f" another server, then run remove_server.yml -e sso_removed_server={host}"
+        ]
+    return [] if "master" in dry_run else [*(dry_run.get("conditions") or [dry_run["msg"]]), "repair that, and run this again"]
+
+
+def expected_epoch(*, planned: int, step_down: Fields, info: Fields) -> int:
+    """The epoch from which to activate. A later one counts only while it has no master, so a run never overrules another one."""
+    if step_down.get("changed"):
+        return int(step_down["master"]["epoch"])
+    environment = info.get("environment") or {}
+    return int(environment["epoch"] if environment and environment["master"] is None else planned)
+
+
+def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fields) -> list[str]:
+    """Why the activation has failed. `info` is the host's answer from afterwards."""
+    environment = info.get("environment") or {}
+    has_changed = environment.get("epoch", plan["epoch"]) != plan["epoch"]
+    if has_changed and environment["master"] not in (None, host):
+        return [_describe_winner(environment)]
+    errors = list(activation.get("conditions") or [activation["msg"]])
+    if has_changed and environment["master"] is None:
+        errors.append(f"no server is the master now: run this again, or go back with -e sso_new_master={plan['old_master'] or 'HOST'}")
+    return errors
+
+
+def overruled_errors(*, host: str, info: Fields) -> list[str]:
+    """Whether the host is no longer the master at the end of its promotion."""
+    environment = info.get("environment") or {"master": host}
+    if environment["master"] == host:
+        return []
+    return [_describe_winner(environment) if environment["master"] else "another run has just stepped it down: see status.yml"]
+
+
+def _describe_winner(environment: Fields) -> str:
+    return (
+        f"{environment['master']} has just become the master (epoch {environment['epoch']}), through another run or a takeover. You need not"
+        " promote another server: see status.yml"
+    )

@@ -1,0 +1,51 @@
+---
+# The enrolment changes last, so that the next run comes here again after an interruption.
+- name: Prove that the backup has the whole keyring, before anything changes
+  ansible.builtin.include_tasks: restore/on_host.yml
+  vars:
+    _sso_restore_to: "{{ _sso_candidate }}"
+    _sso_only_checks_backup: true
+  when: _sso_promotion.needs_restore and (_sso_promotion.needs_restart or ansible_check_mode)
+
+- name: Restart ssod as a standby
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: standby/main
+    apply:
+      any_errors_fatal: true
+  vars:
+    _sso_relies_on_master: "{{ _sso_promotion.has_working_master }}"
+  when: _sso_promotion.needs_restart and inventory_hostname == _sso_candidate
+
+- name: Give the new standby the keyring, a key for snapshots and its enrolment
+  when: not ansible_check_mode
+  block:
+    # If the server has its keyring already, this only proves the passphrase for the key for snapshots.
+    - name: Restore the backup
+      ansible.builtin.include_tasks: restore/on_host.yml
+      vars:
+        _sso_restore_to: "{{ _sso_candidate }}"
+        _sso_is_restore_optional: "{{ not _sso_promotion.needs_restore }}"
+        _sso_makes_snapshot_key: true
+      when: not _sso_promotion.has_working_master and _sso_chosen_backup.exists and not _sso_chosen_backup.openers.error
+
+    - name: Copy the master's key for snapshots
+      ansible.builtin.import_tasks: snapshot_key.yml
+      vars:
+        _sso_current_master: "{{ _sso_promotion.old_master or _sso_candidate }}"
+        _sso_snapshot_key_takers: ["{{ _sso_candidate }}"]
+      ignore_unreachable: true
+      ignore_errors: true  # noqa: ignore-errors  # the report says if the key is missing
+      when: _sso_promotion.has_working_master
+
+    - name: Enrol the server as a standby
+      ansible.builtin.import_tasks: promote/enrol.yml
+
+- name: Record the time of making a standby
+  ansible.builtin.import_tasks: record_step.yml
+  vars:
+    _sso_step: "made {{ _sso_candidate }} a standby"
+    _sso_step_result: >-
+      {{ 'would be done, ' if ansible_check_mode else '' }}with the keyring from
+      {{ _sso_promotion.old_master if _sso_promotion.has_working_master
+         else _sso_chosen_backup.file | basename if _sso_promotion.needs_restore else 'its sealed copy' }}

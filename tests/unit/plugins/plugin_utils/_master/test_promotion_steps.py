@@ -1,0 +1,65 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A promotion signs no forged enrolment, and never overrules another promotion."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master import promotion_steps as steps
+
+
+def info(master: str | None = "m1", epoch: int = 3, *, signed: bool | None = True, checked: bool = True, removed: bool = False) -> dict[str, t.Any]:
+    return {
+        "server": {"removed": removed, "key_id": "ab"},
+        "environment": {"master": master, "epoch": epoch},
+        "servers": [{"name": "s1", "signed": signed}],
+        "rights": {"checked": checked},
+    }
+
+
+@pytest.mark.parametrize(
+    ("found", "is_signed"),
+    [
+        (info(), True),
+        (info(signed=False, checked=False), True),
+        (info(signed=False), False),
+        (info(signed=None), False),
+        (info(removed=True), False),
+        (info() | {"servers": []}, False),
+        (info() | {"servers": None, "environment": None}, False),
+    ],
+)
+def test_only_a_verified_enrolment_is_signed_as_a_standbys(found: dict[str, t.Any], is_signed: bool) -> None:
+    assert (steps.enrolment_errors(host="s1", info=found, dry_run={"master": {}}) == []) is is_signed
+
+
+def test_server_that_cannot_seal_is_not_enrolled_as_a_standby() -> None:
+    assert "no token" in steps.enrolment_errors(host="s1", info=info(), dry_run={"conditions": ["no token"]})
+
+
+@pytest.mark.parametrize(
+    ("step_down", "found", "epoch"),
+    [
+        pytest.param({"skipped": True}, {}, 3, id="the master is lost"),
+        pytest.param({"changed": True, "master": {"epoch": 4}}, {}, 4, id="this run has stepped it down"),
+        pytest.param({"failed": True}, info(None, 4), 4, id="the answer was lost"),
+        pytest.param({"changed": False, "master": {"epoch": 5}}, info("m2", 5), 3, id="another run has finished"),
+    ],
+)
+def test_activation_expects_no_epoch_of_another_new_master(step_down: dict[str, t.Any], found: dict[str, t.Any], epoch: int) -> None:
+    assert steps.expected_epoch(planned=3, step_down=step_down, info=found) == epoch
+
+
+@pytest.mark.parametrize(
+    ("found", "last"), [(info("m2", 5), "m2 has just become the master"), (info(None, 4), "-e sso_new_master=m1"), (info(), "disk full"), ({}, "disk full")]
+)
+def test_failed_activation_says_who_the_master_is(found: dict[str, t.Any], last: str) -> None:
+    assert last in steps.activation_errors(host="s1", plan={"epoch": 3, "old_master": "m1"}, activation={"msg": "disk full"}, info=found)[-1]
+
+
+def test_run_fails_if_its_master_was_replaced_before_its_end() -> None:
+    assert [bool(steps.overruled_errors(host="s1", info=info(master))) for master in ("s1", "m2", None)] == [False, True, True]
