@@ -3,7 +3,7 @@ minor_changes:
   - promote_master.yml - promote a plain server in the topology ``standby_promotion``. The run first makes it a standby.
   - ssod - a plain server seals its keyring at a reload or a stop if ``may_become_master`` has become true.
 security_fixes:
-  - playbooks - a host removes the passphrase, identity, shares and backup of an interrupted run after two minutes. It removes the credentials of
+  - playbooks - a host removes the passphrase, identity, shares and backup of an interrupted run after three minutes. It removes the credentials of
     rclone and the files of ``import_original.yml`` after about ten. They stayed in ``/run`` and ``/dev/shm`` until the next run or boot.
   - ssod - a standby that has become a plain server destroys its sealed copy of the keyring.
 bugfixes:

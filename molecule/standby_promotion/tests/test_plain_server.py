@@ -12,7 +12,7 @@ import pytest
 from support.environment import Environment
 from support.interrupts import kill_until_it_finishes
 from support.leaks import passphrase_backups
-from support.probes import APPLICATION, Probes, count_lost_values
+from support.probes import APPLICATION, Probes, Recording, count_lost_values
 from support.report import Report
 from support.waiting import wait_for
 
@@ -32,6 +32,13 @@ def outdated_backup(env: Environment, require_promotion: Callable[[str], None]) 
     if len(env.server("s1")["held_key_ids"]) == 1:
         env.run_playbook("rotate_secret")
     return min(passphrase_backups(env), key=lambda path: path.stat().st_mtime)
+
+
+@pytest.fixture(scope="module")
+def outage(env: Environment, probes: Probes) -> Recording:
+    recording = probes.record()
+    lose_all_standbys(env)
+    return recording
 
 
 def lose_all_standbys(env: Environment) -> None:
@@ -90,10 +97,10 @@ def test_planned_move_needs_no_backup_and_seals_as_the_inventory_says(env: Envir
     make_plain_again(env)
 
 
+@pytest.mark.usefixtures("outage")
 def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, outdated_backup: Path, tmp_path: Path) -> None:
     before, wrong = fingerprint(env), tmp_path / "wrong"
     wrong.write_text("not the passphrase at all", encoding="utf-8")
-    lose_all_standbys(env)
     refusal = env.run_failing_playbook(*PROMOTE, "-e", f"sso_backup_passphrase_file={wrong}").text
     assert f"the passphrase came from {wrong}" in refusal
     assert "the reminder of the backup is: passphrase of environment" in refusal
@@ -101,8 +108,7 @@ def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, o
     assert fingerprint(env) == before
 
 
-def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment, probes: Probes) -> None:
-    recording = probes.record()
+def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment, probes: Probes, outage: Recording) -> None:
     with env.start_playbook(*PROMOTE, stop=signal.SIGINT) as playbook:
         playbook.wait_for_output("Compare the backup with the database")
     assert "/run/holdfast-credential" in env.ssh("s1", TEMPORARY_FILES)
@@ -115,7 +121,7 @@ def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment
     }
     assert_working_master(env)
     boot_all_standbys(env, probes)
-    requests = recording.read()
+    requests = outage.read()
     assert requests.failed("decrypt", ["s1"]) == []
     assert count_lost_values(env, requests, "s1") == 0
     make_plain_again(env)

@@ -13,7 +13,7 @@ _sso_credential_on_host: /run/holdfast-credential
 _sso_shares_on_host: /run/holdfast-shares
 _sso_backup_on_host_for_restore: /run/holdfast-restore-{{ _sso_restore_id }}.age
 # The host removes such a file after this many seconds, even if the run was killed.
-_sso_secret_lifetime: 120
+_sso_secret_lifetime: 180
 
 # The switches of tasks/restore/on_host.yml.
 _sso_only_checks_backup: false

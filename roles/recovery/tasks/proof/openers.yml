@@ -5,7 +5,7 @@
     src: "{{ item.0 }}"
     dest: "{{ _sso_credentials_on_host }}/{{ item.1 }}"
     owner: root
-    lifetime: 120
+    lifetime: 180
   loop: "{{ _sso_opener.files | zip(_sso_openers) | list }}"
   loop_control:
     label: "{{ item.1 }}"
