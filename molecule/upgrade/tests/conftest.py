@@ -7,7 +7,9 @@ from support import releases
 from support.environment import Environment
 from support.releases import Release
 
-PREVIOUS = "9a3ff198"
+PREVIOUS = "a4ffdaae"
+# Release 0.2.0 keeps no dates, generates no values, and opens its ports itself.
+UNDATED = "9a3ff198"
 # Release 0.1.0 signs no rights, and keeps no history and no ledger.
 UNSIGNED = "db66aa6"
 
@@ -15,6 +17,11 @@ UNSIGNED = "db66aa6"
 @pytest.fixture(scope="session")
 def previous(tmp_path_factory: pytest.TempPathFactory) -> Release:
     return releases.from_git(PREVIOUS, tmp_path_factory.mktemp("previous"))
+
+
+@pytest.fixture(scope="session")
+def undated(tmp_path_factory: pytest.TempPathFactory) -> Release:
+    return releases.from_git(UNDATED, tmp_path_factory.mktemp("undated"))
 
 
 @pytest.fixture(scope="session")
