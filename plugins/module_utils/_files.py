@@ -94,11 +94,11 @@ def file_mode_error(mode: t.Any) -> str | None:
     return f'mode is the number {mode}, which would be the mode {mode:04o}: write it in quotes, such as "0600"'
 
 
-def set_file_permissions(module: AnsibleModule, path: str, mode: str) -> bool:
-    """Set the mode, and the owner and group from the options. Returns whether that is, or would be, a change."""
-    changed = module.set_mode_if_different(path, mode, False)
-    changed = module.set_owner_if_different(path, module.params["owner"], changed)
-    return module.set_group_if_different(path, module.params["group"], changed)
+def set_file_permissions(module: AnsibleModule, path: str, mode: str, diff: dict[str, t.Any] | None = None) -> bool:
+    """Set the mode, and the owner and group from the options. Returns whether that is, or would be, a change, and adds it to `diff`."""
+    changed = module.set_mode_if_different(path, mode, False, diff)
+    changed = module.set_owner_if_different(path, module.params["owner"], changed, diff)
+    return module.set_group_if_different(path, module.params["group"], changed, diff)
 
 
 def _sync_directory(directory: str) -> None:

@@ -19,11 +19,14 @@ description:
   - Makes a backup of the keyring, which contains the master secret and earlier ones. The backup is a standard C(age) file, encrypted with a
     passphrase or for recipients.
   - The module writes the backup beside O(path), reads it back from disk, decrypts it and compares the key ids. After that, the backup
-    replaces an older one. The module reads it there once more, and records it as the environment's backup.
+    replaces an older one. The module reads it there once more.
+  - An environment can have several backups, each with its own O(path) and O(place). One of them is I(recorded), and the status shows it. The
+    module records a new backup, unless the recorded one is another file on this host that is current, and that C(ssod) finds intact. So the
+    backup of the role C(holdfast.sso.master) stays the recorded one.
   - If the older file may have a secret that the new backup lacks and that was never pruned, the module renames it to
     C(NAME.kept-CHECKSUM.age), and warns. That includes a backup of another environment, and one whose description is missing or damaged.
   - The file C(PATH.about.json) contains the key ids, the reminder and the backup's SHA-256. You can read it without the passphrase.
-  - Nothing changes as long as the recorded backup contains every key of the keyring, the file at O(path) is that backup, and the given
+  - Nothing changes as long as a current backup is recorded, the file at O(path) contains every key of the keyring, and the given
     passphrase opens it. The module makes a new backup if the file is missing or altered, or if the reminder, the kind of protection,
     O(recipients) or the passphrase are different.
   - To check the passphrase, the module must try it. That takes a second or two each time.
@@ -69,6 +72,13 @@ options:
       - By default the name of the managed host, a colon and O(path). If it begins like that, and any more text follows a semicolon and a
         space, the status of this host says when the file is missing or different.
     type: str
+  primary:
+    description:
+      - Whether this must be the recorded backup. If another one is recorded, the module makes a new backup, and records it.
+      - Set it in at most one task. The role C(holdfast.sso.master) sets it.
+    type: bool
+    default: false
+    version_added: 0.4.0
   mode:
     description:
       - The permissions of the backup file, as a quoted octal number such as V("0640"). The task refuses a number such as C(640) without
@@ -117,7 +127,7 @@ backup:
       description: The file beside it that describes it.
       type: str
     place:
-      description: Where the backup is, as recorded.
+      description: Where the backup is.
       type: str
     sha256:
       description: The file's SHA-256.
@@ -172,6 +182,7 @@ SPEC: dict[str, t.Any] = {
     "recipients": {"type": "list", "elements": "str"},
     "reminder": {"type": "str"},
     "place": {"type": "str"},
+    "primary": {"type": "bool", "default": False},
     "mode": {"type": "raw", "default": "0600"},
     "owner": {"type": "str"},
     "group": {"type": "str"},
@@ -192,13 +203,27 @@ def desired_backup(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     }
 
 
-def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, metadata: Fields) -> list[str]:
-    """Every reason to make a new backup. Empty if the file is the recorded backup and contains every key."""
+def read_other_backup(api: SsodClient, secret: t.Mapping[str, t.Any], place: str, sha256: str | None) -> str | None:
+    """If a current backup is recorded for another place: "intact", or "unchecked" if ssod cannot see its file. Otherwise None."""
+    recorded = secret["backup"]
+    if not recorded or recorded["key_id"] != secret["current_key_id"] or recorded["place"] == place or recorded["sha256"] == sha256:
+        return None
+    # A rotation waits until a backup with the next secret is recorded.
+    if any(key["state"] == "next" for key in secret["keys"]) and not (api.get("secret", "rotation")["next"] or {}).get("backup"):
+        return None
+    state = (api.get("status")["environment"] or {}).get("backup_file")
+    if state in {"missing", "different"}:
+        return None
+    return "intact" if state == "intact" else "unchecked"
+
+
+def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, metadata: Fields, *, must_be_recorded: bool) -> list[str]:
+    """Every reason to make a new backup."""
     recorded = secret["backup"] or {}
     reasons = {
         "there is no file": sha256 is None,
         "no backup of the current secret is recorded": recorded.get("key_id") != secret["current_key_id"],
-        "the file is not the recorded backup": sha256 is not None and sha256 != recorded.get("sha256"),
+        "the file is not the recorded backup": must_be_recorded and sha256 is not None and sha256 != recorded.get("sha256"),
         "its metadata file is missing or belongs to another backup": sha256 is not None and sha256 != metadata.get("sha256"),
         "it has a different current secret": sha256 is not None and metadata.get("current_key_id") != secret["current_key_id"],
         "it does not hold every key": not _keyring_key_ids(secret) <= set(metadata.get("key_ids") or ()),
@@ -225,6 +250,11 @@ def backup_view(spec: Fields, sha256: str | None, key_id: str | None, key_ids: t
     return {**fields, "sha256": sha256, "current_key_id": key_id, "key_ids": sorted(key_ids)}
 
 
+def diff_view(backup: Fields) -> Fields:
+    """What --diff shows of a backup."""
+    return {name: backup.get(name) or None for name in ("path", "sha256", "current_key_id", "key_ids", "protection", "recipients", "reminder", "reasons")}
+
+
 def check_backup_passphrase(module: SsoModule, spec: Fields, sha256: str) -> list[str]:
     """Test whether the passphrase still opens the backup. If not, return this as a reason for a new backup.
 
@@ -245,7 +275,7 @@ def check_backup_passphrase(module: SsoModule, spec: Fields, sha256: str) -> lis
     return []
 
 
-def make_backup(module: SsoModule, spec: Fields, secret: t.Mapping[str, t.Any]) -> Fields:
+def make_backup(module: SsoModule, spec: Fields, secret: t.Mapping[str, t.Any], *, record: bool) -> Fields:
     """Make the backup, write it, verify it, move it into place, and verify it there again."""
     credential = backup_credential(module)
     request = dict(credential) if credential else {"recipients": module.params["recipients"]}
@@ -271,7 +301,7 @@ def make_backup(module: SsoModule, spec: Fields, secret: t.Mapping[str, t.Any]) 
         metadata_file.commit()
 
     # Record the backup only now, with its final path, so that the recorded file exists.
-    verified = verify_backup_file(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": True})
+    verified = verify_backup_file(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": record})
     return {**backup_view(spec, verified["sha256"], verified["current_key_id"], verified["key_ids"]), "kept_as": kept}
 
 
@@ -302,16 +332,18 @@ def main() -> None:
             spec = desired_backup(module.params, platform.node())
             secret = module.api.get("secret")
             sha256 = sha256_hex(read_file_if_exists(spec["path"]))
-            reasons = reasons_for_backup(secret, spec, sha256, read_description(spec["path"]))
+            metadata = read_description(spec["path"])
+            other = None if module.params["primary"] else read_other_backup(module.api, secret, spec["place"], sha256)
+            reasons = reasons_for_backup(secret, spec, sha256, metadata, must_be_recorded=other is None)
             if sha256 is not None and not reasons:
                 reasons = check_backup_passphrase(module, spec, sha256)
             plan = plan_backup(secret, spec, sha256, reasons)
-            recorded = secret["backup"] or {}
-            before = {"path": spec["path"], "sha256": sha256, "current_key_id": recorded.get("key_id")}
-            after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec, secret)})
+            after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec, secret, record=other != "intact")})
+            before = diff_view({**metadata, "path": spec["path"], "sha256": sha256})
+            diff = {"before": before, "after": diff_view({**spec, **after} if reasons else before)}
             if not plan.changed:
-                plan = dataclasses.replace(plan, changed=set_file_permissions(module, spec["path"], module.params["mode"]))
-        module.exit_with_diff(plan, before, {name: after[name] for name in before}, result=after)
+                plan = dataclasses.replace(plan, changed=set_file_permissions(module, spec["path"], module.params["mode"], diff))
+        module.exit_with_diff(plan, diff["before"], diff["after"], result=after)
 
 
 if __name__ == "__main__":

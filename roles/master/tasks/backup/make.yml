@@ -46,6 +46,7 @@
           {{ ([_sso_current_master ~ ':' ~ _sso_backup_on_host, _sso_backup_dir ~ ' on the control node']
               + _sso_backup_copies | map(attribute='host', default='the control node') | zip(_sso_backup_copies | map(attribute='directory'))
                 | map('join', ':') | list) | join('; ') }}
+        primary: true
         mode: "0640"
         group: "{{ 'ssod' if _sso_master_operator == 'root' else omit }}"
         caller: "{{ _sso_master_operator }}"

@@ -205,6 +205,7 @@ def test_changed_file_mode_is_corrected_without_a_new_backup(rig: Rig, ssod: Fak
     assert os.stat(options["path"]).st_mode & 0o777 == 0o644
     repaired = rig.run("master_secret_backup", **options)
     assert repaired.changed
+    assert [repaired["diff"][side]["mode"] for side in ("before", "after")] == ["0644", "0600"]
     assert repaired["backup"]["sha256"] == sha256
     assert os.stat(options["path"]).st_mode & 0o777 == 0o600
     assert not rig.run("master_secret_backup", **options).changed
@@ -231,6 +232,40 @@ def test_check_mode_works_before_there_is_a_secret(rig: Rig, ssod: FakeSsod, tmp
     result = rig.run("master_secret_backup", check=True, path=str(tmp_path / "s.age"), passphrase=CANARY)
     assert result.changed
     assert ssod.write_requests() == []
+
+
+def second_file(options: dict[str, t.Any]) -> dict[str, t.Any]:
+    return {"path": options["path"].replace("s.age", "second.age"), "recipients": [RECIPIENT]}
+
+
+@pytest.mark.parametrize(("first_file", "recorded"), [("intact", 0), ("unreadable", 1), (None, 1)])
+def test_two_backups_do_not_displace_each_other(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], first_file: str | None, recorded: int) -> None:
+    ssod.state["backup_file"] = first_file
+    tasks = [options, second_file(options)]
+    made = [rig.run("master_secret_backup", **task)["backup"]["sha256"] for task in tasks]
+    assert [rig.run("master_secret_backup", **task)["backup"]["sha256"] for task in tasks] == made
+    assert ssod.state["backup"]["sha256"] == made[recorded]
+
+
+@pytest.mark.parametrize("cause", ["missing", "different", "prepared", "rotated", "primary"])
+def test_second_backup_is_recorded_if_the_first_is_not_enough(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], cause: str) -> None:
+    ssod.state["backup_file"] = "intact"
+    assert all(rig.run("master_secret_backup", **task).changed for task in (options, second_file(options)))
+    if cause == "prepared":
+        ssod.prepare_rotation()
+    elif cause == "rotated":
+        ssod.generate()
+    elif cause != "primary":
+        ssod.state["backup_file"] = cause
+    result = rig.run("master_secret_backup", **second_file(options), primary=cause == "primary")
+    assert ssod.state["backup"]["sha256"] == result["backup"]["sha256"]
+
+
+def test_diff_says_why_a_backup_is_made(rig: Rig, options: dict[str, t.Any]) -> None:
+    assert rig.run("master_secret_backup", **options).changed
+    diff = rig.run("master_secret_backup", check=True, **options | {"reminder": "at the bank"})["diff"]
+    changes = {name: value for name, value in diff["after"].items() if value != diff["before"][name]}
+    assert changes == {"sha256": None, "reminder": "at the bank", "reasons": ["its reminder is different"]}
 
 
 LOST_KEY = "ee" * 16
