@@ -5,7 +5,7 @@ adds the release's interfaces to `ssod.json` and `collection.json` (`interface_l
 directory TAG beside this file (`record_data.py`). Run this once for each release, the oldest first, and commit the result. Never
 change it afterwards: if a test fails because of it, users would have the same problem. TAG may also be a commit.
 
-The tests of the new data pass only after one minute, when the recorded ticket has expired.
+The tests of the new data pass only after 15 minutes, when the recorded ticket has expired and the clock file is old.
 """
 
 from __future__ import annotations

@@ -22,7 +22,8 @@ from host_paths import to_placeholders
 from metric_labels import labels
 from pki import Authority
 from postgres import Postgres, running_postgres
-from servers import Server
+from record_client import record_client
+from servers import Server, make_ready
 from waiting import wait_for
 
 from ssod.db.migrations import migrate
@@ -73,6 +74,8 @@ MAPPINGS: dict[str, Any] = {
 }
 # The first version of billing/test.
 REPLACED = {"host": "db0.example.com", "password": "replaced"}
+# Written after the dump to which the database goes back.
+NEWER = {"billing/prod": {"host": "db3.example.com", "password": "neuer als die Datenbank"}, "billing/new": {"password": "later"}}
 REVOKED = "5e" * 32
 AUTOMATIC = 'promotion = "automatic"\ntakeover_after = 6.0\ntakeover_rank = {rank}'
 
@@ -227,6 +230,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     taken_over = take_over(server, database)
     run_copy(server, database)
     cache = keep_sealed_cache(server, database, kept)
+    record_client(server, kept / "client")
 
     ssoctl(server, "export", "--output", kept / "store")
     shutil.copy(server.root / "snapshots" / server.ok("POST", "/v1/snapshots", {})["snapshot"], kept / "snapshot")
@@ -253,6 +257,28 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     }
 
 
+def keep_server(server: Server, database: str, contents: dict[str, Any], kept: Path) -> None:
+    (kept / "contents.json").write_text(json.dumps(contents, indent=1, ensure_ascii=False) + "\n")
+    (kept / "ssod.toml").write_text(to_placeholders(server.config.read_text(), server, database))
+    state = kept / "state"
+    state.mkdir()
+    for pattern in (
+        "audit.anchor",
+        "audit.log*",
+        "clock.json",
+        "instance",
+        "keyring.sealed",
+        "ledger.json",
+        "sealing.key",
+        "snapshot-key.json",
+    ):
+        for file in server.root.glob(pattern):
+            if file.suffix != ".reserve":  # 16 MB of zeros, reserved for a full disk
+                shutil.copy(file, state)
+    for file in server.root.glob("local-copy-*"):
+        (state / f"{file.name}.gz").write_bytes(gzip.compress(file.read_bytes(), mtime=0))
+
+
 def record_environment(kept: Path, postgres: Postgres | None) -> None:
     kept.mkdir()
     with tempfile.TemporaryDirectory(prefix="hf-leave-") as directory:
@@ -277,26 +303,42 @@ def record_environment(kept: Path, postgres: Postgres | None) -> None:
             contents = run(server, database, kept)
         finally:
             server.stop()
-        (kept / "contents.json").write_text(json.dumps(contents, indent=1, ensure_ascii=False) + "\n")
-        (kept / "ssod.toml").write_text(to_placeholders(server.config.read_text(), server, database))
-        state = kept / "state"
-        state.mkdir()
-        for pattern in (
-            "audit.anchor",
-            "audit.log*",
-            "instance",
-            "keyring.sealed",
-            "ledger.json",
-            "sealing.key",
-            "snapshot-key.json",
-        ):
-            for file in server.root.glob(pattern):
-                if file.suffix != ".reserve":  # 16 MB of zeros, reserved for a full disk
-                    shutil.copy(file, state)
+        keep_server(server, database, contents, kept)
         if postgres is None:
             (kept / "sso.db.gz").write_bytes(gzip.compress((root / "sso.db").read_bytes(), mtime=0))
         else:
             postgres.dump(database.partition("@/")[2].partition("?")[0], kept / "sso.dump")
+
+
+def record_newer_rows(kept: Path, postgres: Postgres) -> None:
+    """Keep a server whose local copy has rows that the database has lost in a restore."""
+    kept.mkdir()
+    with tempfile.TemporaryDirectory(prefix="hf-leave-") as directory:
+        database = postgres.url()
+        name, dump = database.partition("@/")[2].partition("?")[0], kept / "sso.dump"
+        migrate(database)
+        server = Server(Path(directory), Authority(), "m1", database)
+        server.environment["SSOD_BOOT_ID"] = "test data"
+        with server.config.open("a") as configuration:
+            configuration.write(f"[offline]\nmax_age = {3650 * 86400}\n")  # the longest that ssod accepts
+
+        def copy() -> Any:
+            return server.ok("GET", "/v1/status")["local_copy"]
+
+        try:
+            make_ready(server.start())
+            fill(server)
+            postgres.dump(name, dump)
+            put(server, "config", {config: {"properties": properties} for config, properties in NEWER.items()})
+            wait_for(lambda: copy()["works"] and copy()["configurations"] == len(CONFIGS | NEWER), "the copy is current")
+            server.stop()
+            postgres.put_back(name, dump)
+            server.start()
+            wait_for(lambda: copy()["newer_rows"] == len(NEWER), "the server has noticed the loss")
+        finally:
+            server.stop()
+        keep_server(server, database, {"configs": CONFIGS, "newer": NEWER}, kept)
+        postgres.dump(name, dump)
 
 
 if __name__ == "__main__":
@@ -304,3 +346,4 @@ if __name__ == "__main__":
     record_environment(release / "sqlite", None)
     with running_postgres() as running:
         record_environment(release / "postgresql", running)
+        record_newer_rows(release / "newer_rows", running)

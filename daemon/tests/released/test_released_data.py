@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import gzip
 import json
+import os
 import shutil
 import signal
 import socket
+import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,20 +20,25 @@ import forked
 import pytest
 import yaml
 from comparison import RELEASES
-from host_paths import from_placeholders
+from host_paths import from_placeholders, set_up_client
 from metric_labels import labels
+from pki import Authority
 from servers import Server, adopt_rights
 from sqlalchemy import NullPool, create_engine, text
 from waiting import wait_for
 
 from ssod.db.signing.tables import SIGNED_TABLES
+from ssod.deliveries.state import read_state
 from ssod.failover.repository import read_standby_reports
 
-ENVIRONMENTS = [released for release in RELEASES for released in sorted(release.glob("*/"))]
+ENVIRONMENTS = [release / engine for release in RELEASES for engine in ("postgresql", "sqlite")]
 # The first release was recorded with one server only.
 WITH_STANDBYS = [released for released in ENVIRONMENTS if released.parent.name != "37b3534"]
 # Releases from 0.2.0 on sign their rights, keep old versions and make snapshots.
 WITH_SNAPSHOTS = [released for released in ENVIRONMENTS if (released / "snapshot").exists()]
+# Releases from 0.3.0 on have clients, a clock file and a local copy.
+WITH_CLIENT = [released for released in ENVIRONMENTS if (released / "client").exists()]
+WITH_NEWER_ROWS = [released for release in RELEASES for released in release.glob("newer_rows")]
 
 
 def environment_id(environment: Path) -> str:
@@ -61,21 +68,34 @@ class ReleasedEnvironment:
         return answer
 
 
+def copy_files(environment: Path, root: Path) -> Path:
+    files = shutil.copytree(environment, root / "files")
+    for packed in list(files.glob("state/local-copy-*.gz")):
+        packed.with_suffix("").write_bytes(gzip.decompress(packed.read_bytes()))
+        packed.unlink()
+    for file in files.rglob("*"):
+        file.chmod(0o700 if file.is_dir() else 0o600)
+    return files
+
+
+def released_server(files: Path, authority: Authority, database: str) -> Server:
+    server = Server(files.parent, authority, "m1", database)
+    server.config.write_text(from_placeholders((files / "ssod.toml").read_text(), server, database))
+    shutil.copytree(files / "state", server.root, dirs_exist_ok=True)
+    server.environment["CREDENTIALS_DIRECTORY"] = str(files / "credentials")
+    return server
+
+
 @contextmanager
 def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> Iterator[ReleasedEnvironment]:
     """Start today's ssod with a copy of the files in `environment`."""
-    files = shutil.copytree(environment, root / "files")
-    for file in files.rglob("*"):
-        file.chmod(0o700 if file.is_dir() else 0o600)
+    files = copy_files(environment, root)
     if (files / "sso.dump").exists():
         database = request.getfixturevalue("postgres").restored(files / "sso.dump")
     else:
         database = f"sqlite:///{root}/sso.db"
         (root / "sso.db").write_bytes(gzip.decompress((files / "sso.db.gz").read_bytes()))
-    server = Server(root, request.getfixturevalue("authority"), "m1", database)
-    server.config.write_text(from_placeholders((files / "ssod.toml").read_text(), server, database))
-    shutil.copytree(files / "state", server.root, dirs_exist_ok=True)
-    server.environment["CREDENTIALS_DIRECTORY"] = str(files / "credentials")
+    server = released_server(files, request.getfixturevalue("authority"), database)
     ssoctl(server, "audit", "verify", "--config", server.config)
     ssoctl(server, "database", "migrate", "--config", server.config)
     with socket.socket() as closed:
@@ -121,6 +141,12 @@ def with_standbys(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempP
 
 @pytest.fixture(scope="module", params=WITH_SNAPSHOTS, ids=environment_id)
 def with_snapshots(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
+    with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
+        yield shared
+
+
+@pytest.fixture(scope="module", params=WITH_CLIENT, ids=environment_id)
+def with_client(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
         yield shared
 
@@ -202,10 +228,15 @@ def test_the_audit_log_goes_on_where_it_was(released: ReleasedEnvironment) -> No
     ssoctl(released.server, "audit", "verify", "--config", released.server.config)
 
 
+def read_metrics(server: Server) -> str:
+    wait_for(lambda: b"ssod_values_expiring{" in server.call("GET", "/metrics")[1], "the server has read the dates of its values")
+    return str(server.call("GET", "/metrics")[1].decode())
+
+
 def test_metrics_keep_their_names(released: ReleasedEnvironment) -> None:
     assert released.server.ok("GET", "/v1/secret/rotation")["left"] > 0, "there is something to measure of the rotation"
     released.server.refused("GET", "/v1/applications/unknown")  # so that there is a refusal to count
-    served = released.server.call("GET", "/metrics")[1].decode().splitlines()
+    served = read_metrics(released.server).splitlines()
     assert [name for name in released.contents["metrics"] if f"# TYPE {name}" not in served] == []
 
 
@@ -214,7 +245,7 @@ def test_metrics_keep_their_labels(with_standbys: ReleasedEnvironment) -> None:
     # These two requests add the metrics of a rotation and of refusals.
     server.ok("GET", "/v1/secret/rotation")
     server.refused("GET", "/v1/applications/unknown")
-    assert set(with_standbys.contents["labels"]) <= set(labels(server.call("GET", "/metrics")[1].decode()))
+    assert set(with_standbys.contents["labels"]) <= set(labels(read_metrics(server)))
 
 
 def test_the_master_resumes_its_epoch(with_standbys: ReleasedEnvironment) -> None:
@@ -269,3 +300,58 @@ def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnviro
     released.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
     ssoctl(released.server, "import", released.files / "store")
     test_every_configuration_and_credential_is_what_was_stored(released)
+
+
+def test_the_clock_file_shows_that_ssod_has_not_run_since_the_release(with_client: ReleasedEnvironment) -> None:
+    wait_for(lambda: "ssod has not run for" in with_client.server.log.read_text(), "ssod has compared the clocks with the file")
+
+
+def test_a_client_goes_on_with_its_three_files(with_client: ReleasedEnvironment, tmp_path: Path) -> None:
+    root = tmp_path / "client"
+    variables = os.environ | set_up_client(with_client.files / "client", root, with_client.server)
+    (root / "systemctl").symlink_to("/bin/true")
+    deliver, plan = [sys.executable, "-m", "ssod.cli", "deliver"], ["--file", str(root / "deliveries.json")]
+
+    status = subprocess.run([*deliver, "status", *plan, "--json"], env=variables, capture_output=True, check=False)
+    file, credential = json.loads(status.stdout)["deliveries"]
+    assert file["versions"] == file["newest"] == {"billing/prod": 1}
+    assert "billing/empty has no value for password" in credential["detail"]
+    pending = read_state(root / "state.json").pending
+    assert {unit: action.verb for unit, action in pending.items()} == {"holdfast-test-data.service": "reload"}
+
+    with subprocess.Popen([*deliver, *plan], env=variables) as service:
+        try:
+            wait_for((root / "billing.conf").exists, "the service has delivered the file")
+        finally:
+            service.kill()
+    assert (root / "billing.conf").read_text() == "# Grüße\nhost = db1.example.com\n"
+
+
+def read_configs(server: Server, names: Iterable[str]) -> dict[str, Any]:
+    files = server.authority.issue(server.root, "billing")
+    paths = {name: f"/v1/applications/{name.replace('/', '/config/')}?reveal=true" for name in names}
+    return {name: server.call("GET", path, files=files)[1].get("properties") for name, path in paths.items()}
+
+
+@pytest.mark.parametrize("environment", WITH_NEWER_ROWS, ids=environment_id)
+def test_newer_rows_of_a_local_copy_are_written_back(environment: Path, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    """Only the copy has these values, so an upgrade must not make it anew."""
+    with running(environment, tmp_path, request) as released:
+        server, newer = released.server, released.contents["newer"]
+        assert server.ok("GET", "/v1/status")["local_copy"]["newer_rows"] == len(newer)
+        printed = ssoctl(server, "database", "repair", "--newer-rows", "restore")
+        assert [name for name in newer if f"wrote back the newer configuration {name}" not in printed] == []
+        assert read_configs(server, newer) == newer
+
+
+@pytest.mark.parametrize("environment", WITH_NEWER_ROWS, ids=environment_id)
+def test_a_local_copy_serves_without_the_database(environment: Path, tmp_path: Path, authority: Authority) -> None:
+    files, database = copy_files(environment, tmp_path), f"postgresql+psycopg://sso@/sso?host={tmp_path}&sslmode=verify-full"
+    server = released_server(files, authority, database)
+    contents = json.loads((files / "contents.json").read_text())
+    stored = contents["configs"] | contents["newer"]
+    try:
+        server.start()
+        wait_for(lambda: read_configs(server, stored) == stored, "the server serves its copy")
+    finally:
+        server.stop()
