@@ -1,9 +1,10 @@
-"""A user gives `-i` the file with the hosts instead of its folder, so Ansible does not read the groups."""
+"""A run sees only a part of the inventory."""
 
 from __future__ import annotations
 
 import json
 import shutil
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -21,3 +22,11 @@ def test_inventory_that_would_lock_the_master_out_is_refused(env: Environment, t
         refusal = env.run_failing_playbook("site")
     assert f"-i {tmp_path}" in refusal.text
     assert refusal.changed == 0
+
+
+@pytest.mark.usefixtures("unrestarted_servers")
+def test_server_that_the_inventory_lacks_keeps_its_login(env: Environment, write_inventory: Callable[..., Path]) -> None:
+    partial = write_inventory("partial", {}, sso_servers=["m1", "m2"], sso_master=["m1"], sso_standbys=["m2"], sso_database=["m1"])
+    with env.using(inventories=[PROJECT / "tests" / "hosts" / "inventory" / "hosts.yml", partial]):
+        assert "the inventory lacks s1" in env.run_playbook("renew_certificates").text
+    assert env.host("s1").run("runuser -u ssod -- ssoctl database migrate --check --config /etc/ssod/ssod.toml").rc == 0

@@ -10,7 +10,13 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import Request, choose_backup, restore_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import (
+    Request,
+    choose_backup,
+    explain_proof,
+    restore_errors,
+    snapshot_key_source,
+)
 
 NO_DATABASE = {"server": {"name": "m1"}, "environment": None, "database": {"reachable": False, "detail": "connection refused"}}
 NO_BACKUP = {"server": {"name": "m1"}, "environment": {"current_key_id": "k1"}, "database": {"reachable": True}}
@@ -23,6 +29,7 @@ LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (c
         ("m1", NO_DATABASE, LOST),
         ("m1", NO_BACKUP, "there is no backup of k1 in"),
         ("m1", {"failed": True, "msg": "no socket"}, "ssod does not answer on m1"),
+        ("m1", NO_BACKUP | {"server": {"may_become_master": False}}, "promote_master.yml -e sso_new_master=m1"),
         ("m9", NO_BACKUP, "sso_restore_host is m9: name a server"),
         ("", NO_BACKUP, "sso_restore_host is not set: name a server"),
     ],
@@ -32,3 +39,30 @@ def test_the_reason_against_a_restore_is_named(tmp_path: pathlib.Path, host: str
     backup = choose_backup(Request("k1", str(tmp_path), str(passphrase)))
     errors = restore_errors(host=host, servers=["m1"], infos={"m1": server_info}, backup=backup, directory=str(tmp_path))
     assert [reason in each for each in errors] == [True]
+
+
+def test_proof_with_a_wrong_passphrase_names_the_file_and_the_reminder(tmp_path: pathlib.Path) -> None:
+    (tmp_path / "a.age.about.json").write_text('{"key_ids": [], "reminder": "in the safe"}')
+    used = {"openers": {"kind": "passphrase", "files": ["/home/ann/wrong"]}, "backup": str(tmp_path / "a.age")}
+    refused = explain_proof(proof={"refused": "ssoctl: the backup does not open with this passphrase or identity"}, **used)["refused"]
+    assert "/home/ann/wrong" in refused
+    assert "in the safe" in refused
+    assert explain_proof(proof={"refused": "the dump is damaged"}, **used) == {"refused": "the dump is damaged"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "recipients", "shares", "expected"),
+    [
+        ("passphrase", [], {}, []),
+        ("identity", ["age1own"], {}, ["age1own"]),
+        ("identity", [], {}, None),
+        ("share", [], {"threshold": 2, "holders": {}}, None),
+    ],
+)
+def test_key_for_snapshots_is_only_for_whom_the_inventory_names(
+    tmp_path: pathlib.Path, kind: str, recipients: list[str], shares: dict[str, t.Any], expected: list[str] | None
+) -> None:
+    (tmp_path / "a.age").touch()
+    (tmp_path / "a.age.about.json").write_text('{"key_ids": [], "recipients": ["age1stranger"]}')
+    backup = {"file": str(tmp_path / "a.age"), "openers": {"kind": kind}}
+    assert snapshot_key_source(backup=backup, recipients=recipients, shares=shares, directory=str(tmp_path)).get("recipients") == expected

@@ -85,3 +85,8 @@ def test_a_key_of_ssod_in_another_certificate_is_refused() -> None:
     services = {"db1": issue("db1", key=key).pem, "m1": issue("m1").pem, "down": ""}
     (error,) = plan_server_keys(FoundKeys({"m1": issue("m1", key=key).pem}, services, True))["errors"]
     assert "on db1 has the private key of ssod on m1" in error
+
+
+def test_server_that_the_inventory_lacks_keeps_its_key_until_it_is_known_to_be_removed() -> None:
+    kept = [S1.line in lines(plan_server_keys(FoundKeys({"m1": M1.pem + LIST}, {}, True, enrolled))) for enrolled in (["m1", "s1"], None, ["m1"])]
+    assert kept == [True, True, False]

@@ -50,6 +50,12 @@ def test_master_fills_the_database_or_else_a_standby_or_else_the_new_host(states
     assert (result["errors"], result["server"], result["is_master"]) == ([], chosen, is_master)
 
 
+def test_promoted_server_stays_the_master_although_the_inventory_lists_it_as_a_plain_one() -> None:
+    promoted = server("keyring", mastership="unconfirmed")
+    promoted["host"]["may_become_master"] = True
+    assert [plan(others | {"s1": promoted})["server"] for others in ({}, {"m1": server("keyring")})] == ["s1", "s1"]
+
+
 def test_every_different_ledger_counts() -> None:
     result = plan({"m1": server(), "m2": server(), "s1": server(epoch=5, keys="ab")})
     assert result["ledger_hosts"] == ["s1", "m1"]
