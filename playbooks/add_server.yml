@@ -5,6 +5,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: add_server
     sso_makes_backup: false
 
 - name: Refuse an addition that cannot work

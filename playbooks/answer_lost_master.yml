@@ -1,7 +1,13 @@
 ---
+# ansible-playbook holdfast.sso.answer_lost_master -i INVENTORY
 # extensions/eda/rulebooks/promote_lost_master.yml runs this playbook when the master is reported lost. The playbook first verifies the
 # report: if a master is active, it does nothing. If not, it promotes a standby or asks a person to confirm the promotion, depending on
 # sso_event_mode.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: answer_lost_master
+
 - name: React to a lost master
   hosts: sso_servers
   become: true

@@ -2,25 +2,10 @@
 # ansible-playbook holdfast.sso.backup_environment -i INVENTORY
 # Writes a dump of the SSO database and a matching backup of the master secret to this control node. Fails if the values in the dump cannot
 # be decrypted with the backup.
-- name: Refuse a run without the SSO database or without a server
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', otherwise='sso_servers') }}"
-  strategy: linear
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Refuse a run without the SSO database or without a server
-      holdfast.sso.refuse:
-        reasons: >-
-          nothing was backed up: --limit leaves out the SSO database or all servers, and a backup of the environment needs both. Run this without
-          --limit
-      when: >-
-        ansible_play_hosts_all | intersect(groups['sso_servers']) | length == 0
-        or (groups['sso_database'] | default([]) | length > 0 and ansible_play_hosts_all | intersect(groups['sso_database']) | length == 0)
-      run_once: true
-
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: backup_environment
     _sso_always_writes: [backup]
 
 - name: Dump the SSO database

@@ -3,6 +3,8 @@
 # Makes sure that the master and this control node have a verified backup of the master secret.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_playbook: backup_secret
 
 - name: Back up the master secret
   hosts: sso_servers

@@ -2,6 +2,11 @@
 # ansible-playbook holdfast.sso.drill -i INVENTORY [-e sso_snapshot=NAME] [-e sso_drill_host=HOST] [-e sso_drill_sample=VALUES]
 # Checks in a temporary place that this environment could be recovered from its newest snapshot, and from its newest dump if there is one.
 # Nothing in the environment changes. Exit code 0 means that it could. With any other code, the report gives the reason.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: drill
+
 - name: Find a host that answers
   hosts: "{{ sso_drill_host | default('sso_database' if groups['sso_database'] | default([]) else 'sso_servers') }}"
   become: true

@@ -4,6 +4,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: event_listener
     sso_makes_backup: false
 
 - name: Prepare the event listener

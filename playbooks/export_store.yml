@@ -1,6 +1,11 @@
 ---
 # ansible-playbook holdfast.sso.export_store -i INVENTORY [-e sso_store_file=FILE] [-e sso_store_host=HOST]
 # Writes all applications, their encrypted values and the members of roles to FILE on this control node.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: export_store
+
 - name: Export the store
   hosts: "{{ sso_store_host | default('sso_servers') }}"
   become: true

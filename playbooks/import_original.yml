@@ -2,6 +2,11 @@
 # ansible-playbook holdfast.sso.import_original -i INVENTORY -e sso_original_files=FILE,FILE [--check] [--diff]
 # Imports files of Enterprise Single Sign-On that are on this control node. The first run lists their Windows accounts in
 # accounts.yml (variable: sso_original_accounts). Enter the matching Unix user or group there, beside each account.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: import_original
+
 - name: Import from Enterprise Single Sign-On
   hosts: "{{ sso_store_host | default('sso_servers') }}"
   become: true

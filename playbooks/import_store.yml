@@ -2,6 +2,11 @@
 # ansible-playbook holdfast.sso.import_store -i INVENTORY [-e sso_store_file=FILE] [-e sso_store_host=HOST]
 # Adds the content of FILE to this environment: applications, encrypted values and members of roles. FILE comes from export_store.yml. Fails
 # if an entry already exists and is different, or if a value cannot be decrypted.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: import_store
+
 - name: Import a store
   hosts: "{{ sso_store_host | default('sso_servers') }}"
   become: true

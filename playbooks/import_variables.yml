@@ -2,19 +2,19 @@
 # ansible-playbook holdfast.sso.import_variables -i INVENTORY -e sso_application=NAME -e sso_prefix=PREFIX [--check] [--diff]
 # Stores variables of the inventory in a configuration, and prints the lookups that replace them (docs/guide/move-from-ansible-vault.md).
 # It overwrites no stored value, and changes no file of the inventory.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: import_variables
+
 - name: Import variables
-  hosts: "{{ sso_store_host | default('sso_servers' if groups['sso_servers'] | default([]) else 'localhost') }}"
+  hosts: "{{ sso_store_host | default('sso_servers') }}"
   become: true
   strategy: linear
   gather_facts: false
   vars:
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
-    - name: Refuse an inventory without SSO servers
-      holdfast.sso.refuse:
-        reasons: "the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i"
-      when: not groups['sso_servers'] | default([])
-
     - name: Warn of misspelled variables
       holdfast.sso.role_variables:
         hosts: []

@@ -2,6 +2,11 @@
 # ansible-playbook holdfast.sso.promote_master -i INVENTORY -e sso_new_master=HOST
 # Makes HOST the master, for maintenance or when the master is lost. Try it first with --check.
 # In a cluster topology, the playbook makes the cluster move the master. The cluster replaces a lost master by itself.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: promote_master
+
 - name: Promote
   hosts: sso_servers
   become: true

@@ -7,6 +7,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: recover
     sso_makes_backup: false
     _sso_always_writes: [ca, backup]
 

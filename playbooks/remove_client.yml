@@ -1,6 +1,11 @@
 ---
 # ansible-playbook holdfast.sso.remove_client -i INVENTORY -e sso_removed_client=HOST
 # All servers refuse the certificates of HOST at once. If HOST answers, its delivery service is removed. It keeps the files that it has.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: remove_client
+
 - name: Read the certificate of the client
   hosts: &client >-
     {{ [sso_removed_client | default('')] | intersect(groups['sso_clients'] | default([])) | difference(groups['sso_servers'] | default([])) or '!all' }}
@@ -23,18 +28,13 @@
       timeout: 30
 
 - name: Make all servers refuse the client
-  hosts: "{{ 'sso_servers' if groups['sso_servers'] | default([]) else 'localhost' }}"
+  hosts: sso_servers
   become: true
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
   tasks:
-    - name: Refuse an inventory without SSO servers
-      holdfast.sso.refuse:
-        reasons: "the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i"
-      when: not groups['sso_servers'] | default([])
-
     - name: Refuse to continue while another run changes the environment
       ansible.builtin.include_role:
         name: holdfast.sso.pki

@@ -1,6 +1,11 @@
 ---
 # ansible-playbook holdfast.sso.remove_cluster_master -i INVENTORY
 # Removes the master from its Pacemaker cluster. Everything else in the cluster stays as it is. Try it first with --check --diff.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: remove_cluster_master
+
 - name: Remove the master from the cluster
   hosts: sso_cluster
   become: true

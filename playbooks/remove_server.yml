@@ -5,6 +5,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: remove_server
     sso_makes_backup: "{{ sso_rotate | default(false) | bool }}"
     _sso_always_writes: "{{ ['ca', 'backup'] if sso_rotate | default(false) | bool else ['ca'] }}"
 

@@ -4,6 +4,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: renew_certificates
     sso_makes_backup: false
 
 - name: Renew the certificate of the SSO database

@@ -4,9 +4,11 @@
 # and may lack a dead server. After an interruption, run it again with the same arguments. Try it first with --check.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_playbook: restore_database
 
 - name: Refuse a restore that cannot work, and open the snapshot
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring', otherwise='all') }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring') }}"
   become: true
   strategy: linear
   gather_facts: false

@@ -1,5 +1,11 @@
 ---
-# One step of rotate_ca.yml or undo_rotate_ca.yml. sso_ca_to names the step.
+# ansible-playbook holdfast.sso.rotate_ca_step -i INVENTORY -e sso_ca_to=STEP
+# One step of rotate_ca.yml or undo_rotate_ca.yml. Run one of those instead.
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: rotate_ca_step
+
 - name: Check whether the CA's rollover continues
   hosts: sso_servers
   become: true

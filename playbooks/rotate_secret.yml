@@ -5,6 +5,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: rotate_secret
     _sso_always_writes: [backup]
 
 - name: Rotate the master secret

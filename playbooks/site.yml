@@ -1,12 +1,15 @@
 ---
+# ansible-playbook holdfast.sso.site -i INVENTORY
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_playbook: site
 
 - name: Check which hosts answer, and refuse what cannot work before anything is changed
   hosts: &environment "{{ groups | holdfast.sso.host_pattern(
-    'sso_servers', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring', otherwise='all') }}"
+    'sso_servers', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring') }}"
   become: true
   strategy: linear
   gather_facts: false

@@ -1,5 +1,10 @@
 ---
 # ansible-playbook holdfast.sso.status -i INVENTORY
+- name: Refuse a run that cannot do its work
+  ansible.builtin.import_playbook: guard/main.yml
+  vars:
+    _sso_playbook: status
+
 - name: Show the state of the servers
   hosts: sso_servers
   become: true

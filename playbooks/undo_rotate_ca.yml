@@ -5,6 +5,7 @@
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
+    _sso_playbook: undo_rotate_ca
     sso_makes_backup: false
     _sso_always_writes: [ca]
 

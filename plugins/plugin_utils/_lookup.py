@@ -18,6 +18,7 @@ import typing as t
 from ansible import constants as C
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
+from ansible.release import __version__ as ansible_version
 from ansible.utils.display import Display
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
@@ -39,11 +40,21 @@ LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_k
 _tls_contexts: dict[CertificateFiles, ssl.SSLContext] = {}
 
 
+def require_supported_ansible(version: str) -> None:
+    """An older Ansible only warns about this collection, and then turns a secret that looks like JSON into a dictionary."""
+    if tuple(int(part) for part in version.split(".")[:2]) < (2, 19):
+        raise AnsibleLookupError(
+            f"Holdfast needs ansible-core 2.19 or newer, and this is {version}. To get it, run this with Python 3.11 or newer:"
+            ' python3 -m venv ~/ansible-venv && . ~/ansible-venv/bin/activate && pip install "ansible-core>=2.19"'
+        )
+
+
 def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], given: t.Mapping[str, t.Any]) -> None:
     """Set the options of the lookup. Evaluate templates in their variables, because Ansible does not do that here.
 
     Raises AnsibleLookupError for options that do not exist, which Ansible would ignore.
     """
+    require_supported_ansible(ansible_version)
     known = {name: lookup._templar.template(variables[name]) for name in LOOKUP_VARIABLES if name in variables}
     if given.get("socket"):  # it says more than a variable of the inventory
         known.pop("sso_lookup_certificate", None)

@@ -14,9 +14,9 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import inventory_group_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE, Survey, new_environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
@@ -24,9 +24,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers im
     ServerInfos,
     abbreviate_names,
 )
-
-# Hosts of these groups are SSO servers too.
-SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -94,31 +91,12 @@ class EnvironmentPreflight:
 
 def environment_errors(env: EnvironmentPreflight) -> list[str]:
     """Every reason not to start. If groups are incomplete, only that is returned, because the other reasons may follow from it."""
-    errors = _inventory_group_errors(env)
+    errors = inventory_group_errors(env.groups, env.sources or ())
     if errors or env.looks is None:
         return errors
     if env.restores_database:
         return [*_topology_errors(env), *(_silent_database_errors(env) if env.topology != "database_cluster" else ())]
     return [*_topology_errors(env), *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env)]
-
-
-def _inventory_group_errors(env: EnvironmentPreflight) -> list[str]:
-    """Errors in the groups. If a group is missing or not part of sso_servers, lists made from the groups would lack servers."""
-    servers = env.hosts("sso_servers")
-    strays = {group: [name for name in env.hosts(group) if name not in servers] for group in SERVER_INVENTORY_GROUPS}
-    errors = [f"{_names_with_is_or_are(names)} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
-    if not errors and servers:
-        return []
-    return [f"{'; '.join(errors) or 'no host is in group sso_servers'}. {_groups_file_hint(env.sources or ())}"]
-
-
-def _groups_file_hint(sources: t.Sequence[str]) -> str:
-    for source in sources:
-        directory = os.path.dirname(source)
-        groups_file = os.path.join(directory, "groups.yml")
-        if os.path.isfile(source) and os.path.isfile(groups_file) and not any(os.path.realpath(groups_file) == os.path.realpath(each) for each in sources):
-            return f"{groups_file} says which group is part of which, and was not read: name the folder, -i {directory or '.'}, and not the file {source}"
-    return "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
 
 
 def _topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:

@@ -14,7 +14,7 @@ import yaml
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 PLAYS = [
     pytest.param(play, id=f"{path.stem}: {play['name']}")
-    for path in sorted(PROJECT.glob("playbooks/*.yml"))
+    for path in sorted(PROJECT.glob("playbooks/**/*.yml"))
     for play in yaml.safe_load(path.read_text(encoding="utf-8"))
     if "hosts" in play
 ]

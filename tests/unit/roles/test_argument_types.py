@@ -23,7 +23,7 @@ from jinja2 import nodes
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 SOURCES = sorted(
     path
-    for pattern in ("roles/*/tasks/**/*.yml", "roles/*/vars/**/*.yml", "roles/*/defaults/*", "roles/*/handlers/*", "roles/*/templates/*", "playbooks/*.yml")
+    for pattern in ("roles/*/tasks/**/*.yml", "roles/*/vars/**/*.yml", "roles/*/defaults/*", "roles/*/handlers/*", "roles/*/templates/*", "playbooks/**/*.yml")
     for path in ROOT.glob(pattern)
 )
 # The values of these keys are expressions without braces.

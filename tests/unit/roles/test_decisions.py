@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.filter._decide import find_functio
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TEXTS = {
     path: path.read_text(encoding="utf-8")
-    for pattern in ("roles/*/[dhtv]*/**/*.yml", "roles/*/templates/*", "playbooks/*.yml")
+    for pattern in ("roles/*/[dhtv]*/**/*.yml", "roles/*/templates/*", "playbooks/**/*.yml")
     for path in sorted(ROOT.glob(pattern))
 }
 PRIVATE_NAME = re.compile(r"\b__?sso_\w+")

@@ -90,9 +90,9 @@ def test_job_may_apply_the_inventory_with_the_files_of_a_checkout_and_writes_not
         ("backup_environment", [BACKUPS]),
         ("rotate_ca", [CA]),
         ("undo_rotate_ca", [CA]),
-        ("remove_server", [CA]),
-        ("remove_server -e sso_rotate=true", [CA, BACKUPS]),
-        ("recover", [CA, BACKUPS]),
+        ("remove_server -e sso_removed_server=m1 -e sso_rotate=false", [CA]),
+        ("remove_server -e sso_removed_server=m1 -e sso_rotate=true", [CA, BACKUPS]),
+        ("recover -e sso_recover_snapshot=/srv/snapshots", [CA, BACKUPS]),
     ],
 )
 def test_job_may_not_change_the_files_of_a_checkout(place: pathlib.Path, playbook: str, written: list[str]) -> None:

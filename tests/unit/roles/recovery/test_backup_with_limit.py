@@ -15,9 +15,9 @@ import pytest
 PLAYBOOK = pathlib.Path(__file__).resolve().parents[4] / "playbooks/backup_environment.yml"
 
 
-@pytest.mark.parametrize("host", ["m1", "db1"])
-def test_backup_of_half_an_environment_is_refused(tmp_path: pathlib.Path, host: str) -> None:
+@pytest.mark.parametrize(("host", "left_out"), [("m1", "sso_database"), ("db1", "sso_servers")])
+def test_backup_of_half_an_environment_is_refused(tmp_path: pathlib.Path, host: str, left_out: str) -> None:
     (tmp_path / "hosts.yml").write_text("sso_servers: {hosts: {m1: , s1: }}\nsso_database: {hosts: {db1: }}\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.yml", "-c", "local", "--limit", host, str(PLAYBOOK)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert "nothing was backed up: --limit leaves out the SSO database or all servers" in " ".join(done.stdout.split()), done.stdout + done.stderr
+    assert f"--limit leaves out every host of {left_out}" in " ".join(done.stdout.split()), done.stdout + done.stderr

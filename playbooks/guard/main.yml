@@ -1,0 +1,21 @@
+---
+# Every playbook imports this first, directly or through control_node.yml, and gives its name in _sso_playbook.
+# Ansible skips a play without hosts, and reports success. So this play always has a host, but it connects to none.
+- name: Refuse a run that lacks hosts or variables
+  hosts: "{{ '_guard.play.choose_hosts' | holdfast.sso._decide(groups=groups) }}"
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    # Ansible would load the plugins for the connection of the host, which may not be one of ours.
+    ansible_connection: local
+    ansible_become: false
+  tasks:
+    # An old Ansible fails while it reads our roles, before any task runs. Only the name of an imported file is evaluated earlier. The
+    # expression uses no plugin of ours, because an old Python may not load them.
+    - name: Refuse an Ansible that is too old
+      ansible.builtin.import_tasks:
+        file: >-
+          {{ 'tasks/check.yml' if (ansible_version.major, ansible_version.minor) >= (2, 19) else undef() | mandatory(
+             'Holdfast needs ansible-core 2.19 or newer, and this is ' ~ ansible_version.full ~ '. To get it, run this with Python 3.11 or newer: '
+             ~ 'python3 -m venv ~/ansible-venv && . ~/ansible-venv/bin/activate && pip install "ansible-core>=2.19"') }}

@@ -1,0 +1,52 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Says what is wrong with the groups of an inventory, and names the likely cause."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+Groups = t.Mapping[str, t.Sequence[str]]
+
+# Hosts of these groups are SSO servers too.
+SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
+DEFAULT_SOURCE = "/etc/ansible/hosts"
+CHILDREN_HINT = "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
+
+
+def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str = "sso_servers") -> list[str]:
+    """`needed` is a group that must have a host. If a group is not part of sso_servers, lists made from the groups would lack servers."""
+    servers = set(groups.get("sso_servers", ()))
+    strays = {group: [name for name in groups.get(group, ()) if name not in servers] for group in SERVER_INVENTORY_GROUPS}
+    errors = [f"{', '.join(names)} {'are' if names[1:] else 'is'} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
+    if errors:
+        return [f"{'; '.join(errors)}. {_source_hint(sources) or CHILDREN_HINT}"]
+    return [] if groups.get(needed) else [f"no host is in group {needed}. {_source_hint(sources) or _empty_group_hint(groups, sources)}"]
+
+
+def _source_hint(sources: t.Sequence[str]) -> str:
+    """Empty if nothing is wrong with -i. A source with a comma is a list of hosts."""
+    read = {os.path.realpath(each) for each in sources}
+    for source in filter(os.path.isfile, sources):
+        directory = os.path.dirname(source)
+        for path in (os.path.join(directory, name) for name in ("groups.yml", "hosts.yml")):
+            if os.path.isfile(path) and read.isdisjoint({os.path.realpath(path), os.path.realpath(directory)}):
+                return f"{path} is part of the inventory, and was not read: name the folder, -i {directory or '.'}, and not the file {source}"
+    missing = [each for each in sources if each != DEFAULT_SOURCE and "," not in each and not os.path.exists(each)]
+    return f"The inventory {missing[0]} does not exist: correct the path after -i" if missing else ""
+
+
+def _empty_group_hint(groups: Groups, sources: t.Sequence[str]) -> str:
+    named = ", ".join(sources) or "the inventory"
+    if any(hosts for group, hosts in groups.items() if group.startswith("sso_") and group != "sso_clients"):
+        return f"Check the spelling of this group in {named}, or put a host into it"
+    if set(sources) <= {DEFAULT_SOURCE}:
+        return "No inventory was named: add -i FOLDER, with the folder of your environment"
+    if not groups.get("all"):
+        return f"Ansible has found no host in {named}: name the folder of your environment with -i. If Ansible cannot parse it, a warning above says why"
+    return f"There are only other hosts in {named}: name the inventory of Holdfast, or add it with a second -i"
