@@ -1,5 +1,5 @@
 ---
-# ansible-playbook holdfast.sso.site -i INVENTORY
+# ansible-playbook holdfast.sso.site -i INVENTORY [-e sso_strict=true]
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
 - name: Refuse a control node without the environment's files
@@ -153,3 +153,6 @@
       ansible.builtin.import_role:
         name: holdfast.sso.server
         tasks_from: state/report_unreachable
+
+- name: With sso_strict, fail if something needs attention
+  ansible.builtin.import_playbook: guard/strict.yml

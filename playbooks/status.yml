@@ -1,5 +1,5 @@
 ---
-# ansible-playbook holdfast.sso.status -i INVENTORY
+# ansible-playbook holdfast.sso.status -i INVENTORY [-e sso_strict=true]
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml
   vars:
@@ -33,3 +33,6 @@
         name: holdfast.sso.client
         tasks_from: status
       when: "'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy"
+
+- name: With sso_strict, fail if something needs attention
+  ansible.builtin.import_playbook: guard/strict.yml

@@ -37,7 +37,10 @@ SECONDS_PER_DAY = 86400  # seconds
 DAYS_PER_CENTURY = 36500  # days
 PORT_RANGE = (1, 65535)
 # Variables that only a playbook or a lookup reads.
-NON_ROLE_VARIABLES = {"sso_drill_host", "sso_store_host", "sso_target", *(f"sso_lookup_{each}" for each in ("ca", "certificate", "key", "servers", "socket"))}
+NON_ROLE_VARIABLES = {
+    *("sso_drill_host", "sso_store_host", "sso_strict", "sso_target"),
+    *(f"sso_lookup_{each}" for each in ("ca", "certificate", "key", "servers", "socket")),
+}
 # The minimum and the maximum of each number.
 VARIABLE_RANGES = {
     "sso_alert_certificate_days": (0, 3650),

@@ -43,6 +43,8 @@ def status_view(response: t.Mapping[str, t.Any]) -> Fields:
         **{name: response[name] for name in ("database", "environment")},
         # None means "not known". An empty list would mean that no server is enrolled.
         "servers": None if servers is None else [server_view(server) for server in servers],
+        "standbys": response.get("standbys"),
+        "takeovers": response.get("takeovers"),
         "rights": response.get("rights"),
         "snapshots": response.get("snapshots"),
         "local_copy": response.get("local_copy"),

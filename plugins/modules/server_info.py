@@ -131,6 +131,17 @@ forgotten_changes:
   returned: success
   type: dict
   version_added: 0.3.0
+standbys:
+  description: For each standby, its C(name), whether it is C(fit) to become the master, and the C(reasons) why not. V(none) except on the master.
+  returned: success
+  type: list
+  elements: dict
+  version_added: 0.4.0
+takeovers:
+  description: The state of automatic takeovers. C(prevented) has the reasons why none would happen. V(none) if they are off, or if this is not known.
+  returned: success
+  type: dict
+  version_added: 0.4.0
 rights:
   description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
   returned: success

@@ -52,6 +52,16 @@ def report_lines(*, hosts: t.Sequence[str], remaining: t.Sequence[str], hostvars
     return [*("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in table), summary]
 
 
+def delivery_concerns(variables: t.Mapping[str, t.Any]) -> list[str]:
+    """The rows of a host that need attention, or whose state is not known."""
+    rows = _host_rows(variables, has_failed=False) if "__sso_client_probe" in variables else []
+    return [
+        f"{'deliveries' if name == '-' else name}: {state}" + (f" ({detail})" if detail else "")
+        for name, state, _versions, detail in rows
+        if state.isupper() or state == "not asked"
+    ]
+
+
 def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple[str, str, str, str]]:
     """A state that needs attention is in upper case."""
     probe, result = variables["__sso_client_probe"], variables.get("_sso_client_status")

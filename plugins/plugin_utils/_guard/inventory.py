@@ -15,6 +15,7 @@ Groups = t.Mapping[str, t.Sequence[str]]
 
 # Hosts of these groups are SSO servers too.
 SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
+SITE_GROUPS = ("sso_servers", "sso_database", "sso_quorum_device", "sso_monitoring", "sso_clients")
 DEFAULT_SOURCE = "/etc/ansible/hosts"
 CHILDREN_HINT = "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
 

@@ -13,7 +13,7 @@ import difflib
 import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import Groups, inventory_group_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import SITE_GROUPS, Groups, inventory_group_errors
 
 MAX_NAMES = 12
 CERTIFIED_GROUPS = ("sso_servers", "sso_database", "sso_monitoring")
@@ -131,10 +131,17 @@ def _backup_for_dump(run: Run) -> list[str]:
     return need(run) if run.is_set("sso_recover_dump") else []
 
 
+def _strictness(run: Run) -> list[str]:
+    """Ansible would read a misspelt value as false, and the run would report success."""
+    value = str(run.value("sso_strict"))
+    is_valid = not run.is_set("sso_strict") or value.lower() in ("true", "yes", "on", "1", "false", "no", "off", "0")
+    return [] if is_valid else [f"sso_strict is {value}: use true or false"]
+
+
 SERVER = _group("sso_servers")
 DATABASE = _in_limit("sso_database")
 STORE_HOST = _chosen_host("sso_store_host", otherwise=SERVER)
-SITE_HOST = _in_limit(*CERTIFIED_GROUPS, "sso_quorum_device", "sso_clients")
+SITE_HOST = _in_limit(*SITE_GROUPS)
 ROTATE_HINT = (
     "this server held the master secret, so a copy of its disk can open every value. -e sso_rotate=yes rotates the secret, -e sso_rotate=no leaves it as it is"
 )
@@ -186,8 +193,8 @@ NEEDS: dict[str, list[Need]] = {
     "rotate_ca": [SERVER, _managed_database],
     "rotate_ca_step": [SERVER, _managed_database, _variable("sso_ca_to", "run rotate_ca.yml or undo_rotate_ca.yml, which set it")],
     "rotate_secret": [SERVER],
-    "site": [_inventory],
-    "status": [_group("sso_servers", "sso_clients")],
+    "site": [_inventory, _strictness, lambda run: SITE_HOST(run) if run.is_true("sso_strict") else []],
+    "status": [_group("sso_servers", "sso_clients"), _strictness],
     "undo_rotate_ca": [SERVER, _managed_database],
 }
 # A run without these only warns. Clients and Prometheus may also be down, and site.yml may be part of a playbook for all hosts.

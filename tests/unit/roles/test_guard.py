@@ -164,6 +164,25 @@ def test_required_variable_may_be_in_the_inventory_and_use_the_default_of_a_role
     assert node.has_connected, printed
 
 
+def test_status_of_dead_hosts_fails_only_with_sso_strict(node: ControlNode) -> None:
+    assert node.run("holdfast.sso.status -i env")[0] == 0
+    node.write("env/group_vars/sso_servers.yml", {"sso_strict": True})
+    code, printed = node.run("holdfast.sso.status -i env")
+    assert (code, set(re.findall(r'"(\w+) does not answer: ', printed))) == (2, {"m1", "m2", "s1", "s2", "db1", "web1"}), printed
+
+
+def test_strict_site_names_a_dead_client_and_the_hosts_that_it_has_not_seen(node: ControlNode) -> None:
+    code, printed = node.run("holdfast.sso.site -i env --limit web1 -e sso_strict=true")
+    assert code == 2 and "web1 does not answer" in printed and "a failure above: s1, s2, m1, m2, db1" in printed, printed
+
+
+@pytest.mark.parametrize(("task", "expected_code"), [("ansible.builtin.fail", 2), ("ansible.builtin.ping", 4)])
+def test_last_play_keeps_the_exit_code_of_an_earlier_failure(node: ControlNode, task: str, expected_code: int) -> None:
+    earlier = {"hosts": "sso_servers", "gather_facts": False, "tasks": [{task: {}, "when": "inventory_hostname == 's1'"}]}
+    node.write("own.yml", [earlier, {"import_playbook": f"{PROJECT}/playbooks/guard/strict.yml"}])
+    assert node.run("own.yml -i env")[0] == expected_code
+
+
 def test_site_may_be_limited_to_a_client(node: ControlNode) -> None:
     code, printed = node.run("holdfast.sso.site -i env --limit web1")
     assert (code, node.has_connected) == (0, True), printed

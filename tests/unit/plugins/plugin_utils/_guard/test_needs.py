@@ -68,6 +68,8 @@ def test_limit_to_a_foreign_host_is_refused(playbook: str) -> None:
         ("remove_server", make_run("m1,s1", **REMOVAL), "every host of sso_database"),
         ("restore_secret", make_run("m1", sso_restore_host="m2"), "leaves out sso_restore_host"),
         ("rotate_ca", make_run("m1,m2,s1"), "every host of sso_database"),
+        ("site", make_run("mail1", sso_strict="true"), "--limit leaves out every host"),
+        ("status", make_run(sso_strict="ture"), "use true or false"),
         ("status", make_run("db1"), "every host of sso_servers and sso_clients"),
     ],
 )

@@ -1,0 +1,17 @@
+---
+# Runs on all hosts of the environment, after the deliveries were read. Each server is asked itself, because the others know only a part of its state.
+- name: Ask every host for its state
+  holdfast.sso.server_info:
+    may_be_down: true
+    caller: "{{ sso_operator if 'sso_servers' in group_names else omit }}"
+  become: true
+  timeout: 30
+  ignore_errors: true  # the time limit above would otherwise fail the host
+  failed_when: false  # the next task reports it, and only servers have an ssod
+  register: __sso_health
+
+- name: Fail if something needs attention
+  holdfast.sso.refuse:
+    heading: the environment needs attention, and sso_strict is set
+    reasons: "{{ '_attention.find_concerns' | holdfast.sso._decide(groups=groups, remaining=ansible_play_hosts, hostvars=hostvars) }}"
+  run_once: true
