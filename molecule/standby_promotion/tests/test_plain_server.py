@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import signal
 from collections.abc import Callable
 from pathlib import Path
 
@@ -109,7 +108,7 @@ def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, o
 
 
 def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment, probes: Probes, outage: Recording) -> None:
-    with env.start_playbook(*PROMOTE, stop=signal.SIGINT) as playbook:
+    with env.start_playbook(*PROMOTE) as playbook:
         playbook.wait_for_output("Compare the backup with the database")
     assert "/run/holdfast-credential" in env.ssh("s1", TEMPORARY_FILES)
     assert promote_with_kills(env) == {
