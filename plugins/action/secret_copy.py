@@ -16,14 +16,17 @@ from ansible_collections.holdfast.sso.plugins.module_utils._files import file_mo
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 
-TIMER_OPTIONS = ("--quiet", "--collect", "--timer-property=AccuracySec=1s", "--timer-property=RemainAfterElapse=no")
-
 
 def removal_command(path: str, seconds: int) -> str:
-    """A shell command that makes systemd remove the path later. It replaces an earlier timer, which would remove the new file too soon."""
+    """A shell command that starts a unit, which removes the path later. It stops an earlier one, which would remove the new file too soon.
+
+    This is no timer of systemd, because each daemon-reload would start that again.
+    """
     prefix = f"holdfast-remove-{hashlib.sha256(path.encode()).hexdigest()[:12]}-"
-    start = ["systemd-run", *TIMER_OPTIONS, f"--unit={prefix}{secrets.token_hex(4)}", f"--on-active={seconds}", "rm", "-rf", "--", path.replace("$", "$$")]
-    return f"systemctl stop '{prefix}*.timer' && {shlex.join(start)}"
+    script = f"sleep {seconds} && rm -rf -- {shlex.quote(path)}".replace("$", "$$")
+    # SELinux gives a unit that starts with a shell another domain.
+    start = ["systemd-run", "--quiet", "--collect", f"--unit={prefix}{secrets.token_hex(4)}", "/usr/bin/env", "sh", "-c", script]
+    return f"systemctl stop '{prefix}*.service' && {shlex.join(start)}"
 
 
 class ActionModule(ControlNodeAction):
@@ -69,4 +72,4 @@ class ActionModule(ControlNodeAction):
         done = self._low_level_execute_command(" && ".join(removal_command(path, seconds) for path in paths))
         if done["rc"] != 0:
             cause = f"{done['stdout']} {done['stderr']}".strip()
-            raise AnsibleActionFail(f"{dest} was not copied, because systemd cannot start the timer that removes it again: {cause}")
+            raise AnsibleActionFail(f"{dest} was not copied, because systemd cannot start the unit that removes it again: {cause}")

@@ -39,7 +39,7 @@ options:
     type: raw
     default: "0600"
   lifetime:
-    description: After this many seconds, a timer of systemd removes O(dest), even if the run was killed. This needs root.
+    description: After this many seconds, a unit of systemd removes O(dest), even if the run was killed. This needs root.
     type: int
     version_added: 0.4.0
 extends_documentation_fragment:
