@@ -10,9 +10,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.report import delivery_concerns
-from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import SERVER_INVENTORY_GROUPS, SITE_GROUPS, Groups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import SITE_GROUPS, Groups, may_become_master
 
 Fields = t.Mapping[str, t.Any]
 
@@ -71,9 +70,7 @@ def _inventory_concerns(master: str, info: Fields, groups: Groups, variables: Fi
     listed, enrolled = set(groups["sso_servers"]), {each["name"] for each in info["servers"]}
     yield from (f"{host} is not enrolled: run site.yml" for host in sorted(listed - enrolled))
     yield from (f"{host} is enrolled, but not in the inventory: add it, or run remove_server.yml" for host in sorted(enrolled - listed))
-    # As in the defaults of the role server, which hostvars does not have.
-    default = len(listed) == 1 or any(master in groups.get(group, ()) for group in SERVER_INVENTORY_GROUPS)
-    if not boolean(variables.get("sso_may_become_master", default), strict=False):
+    if not may_become_master(master, groups, variables):
         yield f"{master} is the master, but a plain server in the inventory: correct its group or its sso_may_become_master, or promote another server"
 
 

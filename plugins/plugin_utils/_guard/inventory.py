@@ -11,6 +11,8 @@ from __future__ import annotations
 import os
 import typing as t
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 Groups = t.Mapping[str, t.Sequence[str]]
 
 # Hosts of these groups are SSO servers too.
@@ -18,6 +20,12 @@ SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
 SITE_GROUPS = ("sso_servers", "sso_database", "sso_quorum_device", "sso_monitoring", "sso_clients")
 DEFAULT_SOURCE = "/etc/ansible/hosts"
 CHILDREN_HINT = "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
+
+
+def may_become_master(host: str, groups: Groups, variables: t.Mapping[str, t.Any]) -> bool:
+    """sso_may_become_master of a host, with the default of the role server, which hostvars lacks."""
+    default = len(groups.get("sso_servers", ())) == 1 or any(host in groups.get(group, ()) for group in SERVER_INVENTORY_GROUPS)
+    return bool(boolean(variables.get("sso_may_become_master", default), strict=False))
 
 
 def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str = "sso_servers") -> list[str]:

@@ -14,8 +14,8 @@ import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import SITE_GROUPS, Groups, inventory_group_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import abbreviate_names
 
-MAX_NAMES = 12
 CERTIFIED_GROUPS = ("sso_servers", "sso_database", "sso_monitoring")
 
 
@@ -47,14 +47,10 @@ class Run:
 Need = t.Callable[[Run], list[str]]
 
 
-def _join_some(names: t.Sequence[str]) -> str:
-    return ", ".join(names[:MAX_NAMES]) + (f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else "")
-
-
 def _limit_errors(run: Run, hosts: t.Sequence[str], what: str) -> list[str]:
     if not hosts or run.limited_to is None or not run.limited_to.isdisjoint(hosts):
         return []
-    return [f"--limit leaves out {what} ({_join_some(hosts)}), where this playbook has work to do: run it without --limit"]
+    return [f"--limit leaves out {what} ({abbreviate_names(hosts)}), where this playbook has work to do: run it without --limit"]
 
 
 def _in_limit(*groups: str) -> Need:
@@ -87,7 +83,7 @@ def _chosen_host(variable: str, otherwise: Need = lambda run: []) -> Need:
         if hosts := run.find_hosts(pattern):
             return _limit_errors(run, hosts, variable)
         return inventory_group_errors(run.groups, run.sources) or [
-            f"{variable} is {pattern or 'empty'}, and the inventory has no such host: name one of {_join_some(run.hosts(*CERTIFIED_GROUPS, 'all'))}"
+            f"{variable} is {pattern or 'empty'}, and the inventory has no such host: name one of {abbreviate_names(run.hosts(*CERTIFIED_GROUPS, 'all'))}"
         ]
 
     return need
@@ -97,7 +93,7 @@ def _named_server(variable: str, choices: t.Callable[[Run], list[str]]) -> Need:
     def need(run: Run) -> list[str]:
         if inventory_group_errors(run.groups, run.sources):
             return []  # the choices would be incomplete
-        host, hint = str(run.value(variable)), f"set {variable} to one of {_join_some(choices(run))}, with -e {variable}=HOST"
+        host, hint = str(run.value(variable)), f"set {variable} to one of {abbreviate_names(choices(run))}, with -e {variable}=HOST"
         if not run.is_set(variable):
             return _variable(variable, hint)(run)
         return [] if host in run.hosts("sso_servers") else [f"{variable} is {host}, which is not in group sso_servers: add it there, or {hint}"]

@@ -16,7 +16,7 @@ import dataclasses
 import re
 import typing as t
 
-from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import may_become_master
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
@@ -74,8 +74,7 @@ class PromotionPreflight:
     @property
     def is_listed(self) -> bool:
         """Whether the inventory lets the host become the master."""
-        default = self.host in candidate_hosts(self.groups, self.topology) or len(self.groups.get("sso_servers", ())) == 1
-        return bool(boolean(self.hostvars.get(self.host, {}).get("sso_may_become_master", default), strict=False))
+        return may_become_master(self.host, self.groups, self.hostvars.get(self.host, {}))
 
     @property
     def needs_restart(self) -> bool:

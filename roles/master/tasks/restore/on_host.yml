@@ -6,7 +6,8 @@
   vars:
     _sso_restore_operator: "{{ hostvars[_sso_restore_to].sso_operator | default(sso_operator) }}"
     _sso_kind: "{{ _sso_chosen_backup.openers.kind }}"
-    _sso_credentials_on_host: "{{ [_sso_credential_on_host ~ '-' ~ _sso_restore_id ~ '-'] | product(range(_sso_chosen_backup.openers.files | length)) | map('join') | list }}"
+    _sso_credentials_on_host: >-
+      {{ [_sso_credential_on_host ~ '-' ~ _sso_restore_id ~ '-'] | product(range(_sso_chosen_backup.openers.files | length)) | map('join') | list }}
   block:
     - name: Copy the backup, and what opens it, to the host, into memory
       holdfast.sso.secret_copy:

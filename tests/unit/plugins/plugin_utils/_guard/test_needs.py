@@ -63,7 +63,7 @@ def test_limit_to_a_foreign_host_is_refused(playbook: str) -> None:
         ("promote_master", make_run(sso_new_master=""), "set sso_new_master to one of m2, m1, s1, with"),
         ("promote_master", make_run(sso_new_master="db1"), "set sso_new_master to one of m2, m1, s1, with"),
         ("promote_master", make_run(groups=GROUPS | {"sso_cluster": ["m1", "m2"]}, sso_topology="cluster"), "one of m1, m2, with"),
-        ("promote_master", make_run(groups={"sso_servers": [f"s{each}" for each in range(300)]}), "s11 and 288 more"),
+        ("promote_master", make_run(groups={"sso_servers": [f"s{each}" for each in range(300)]}), "s9 and 290 more"),
         ("remove_server", make_run("m1,db1", **REMOVAL), "leaves out sso_removed_server"),
         ("remove_server", make_run("m1,s1", **REMOVAL), "every host of sso_database"),
         ("restore_secret", make_run("m1", sso_restore_host="m2"), "leaves out sso_restore_host"),
