@@ -16,3 +16,4 @@ bugfixes:
   - playbooks, master_secret_restore - after a wrong passphrase, name the files that were used, and the reminder of the backup.
   - ssod - a master with ``may_become_master = false`` does not act, and says why. Servers pause if polls of the master, or connections for
     notifications, keep ending at once.
+  - promote_master.yml - a restore during a promotion no longer brings pruned secrets back. ``master_secret_restore`` has the option ``keep_prunes``.

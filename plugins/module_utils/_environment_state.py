@@ -60,6 +60,15 @@ def _summarize(ledger: t.Mapping[str, t.Any]) -> Fields:
     return {"epoch": ledger["epoch"], "key_ids": sorted(key_ids)}
 
 
+def find_successors(ledger: bytes, key_id: str) -> list[str]:
+    """The secrets that have replaced this one, according to the content of a ledger file. Empty if it is still the current one there."""
+    try:
+        retirements = [{secret["key_id"]: secret.get("retired_at") for secret in each["secrets"]} for each in json.loads(ledger)["ledgers"]]
+    except (ValueError, KeyError, TypeError):  # as in read_ledger
+        return []
+    return [name for each in retirements if each.get(key_id) for name, retired_at in each.items() if not retired_at]
+
+
 def read_restore_note() -> Fields | None:
     """What an unfinished run of restore_database.yml has recorded here."""
     try:

@@ -16,7 +16,7 @@ version_added: 0.4.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:
-  - Fails unless the backup opens, fits the SSO database, and has the secrets that the server has in its memory.
+  - Fails unless the backup opens, fits the SSO database, and has the secrets that the server has in its memory or in its ledger.
   - Unlike a restore in check mode, this also works on a plain server.
 extends_documentation_fragment:
   - holdfast.sso._ssod
@@ -59,22 +59,25 @@ key_ids:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
+from ansible_collections.holdfast.sso.plugins.module_utils._environment_state import LEDGER, find_successors
+from ansible_collections.holdfast.sso.plugins.module_utils._host_state import read_file
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 
-def find_gaps(comparison: t.Mapping[str, t.Any], secret: t.Mapping[str, t.Any], is_rolled_back: bool) -> list[str]:
-    """After a rollback, the server has secrets that the database lacks. Otherwise, the next secret of a rotation has encrypted nothing yet."""
-    unused = [*(secret.get("pruned_key_ids") or ()), *(key["key_id"] for key in secret["keys"] if key["state"] == "next" and not is_rolled_back)]
-    only_in_memory = sorted(set(secret["held_key_ids"]) - {*comparison["key_ids"], *unused})
-    return comparison["reasons"] or [f"key id {each} is in this server's memory, and not in the backup" for each in only_in_memory]
+def find_gaps(comparison: t.Mapping[str, t.Any], secret: t.Mapping[str, t.Any], ledger: bytes) -> list[str]:
+    """After a rollback, the server knows of secrets that the database lacks. The next secret of a rotation has encrypted nothing yet."""
+    unused = {key["key_id"] for key in secret["keys"] if key["state"] == "next"}
+    needed = {*(set(secret["held_key_ids"]) - unused), *find_successors(ledger, secret["current_key_id"])}
+    missing = sorted(needed - {*comparison["key_ids"], *(secret.get("pruned_key_ids") or ())})
+    return comparison["reasons"] or [f"this server has used key id {each}, which is not in the backup" for each in missing]
 
 
 def main() -> None:
     module = SsoModule(BACKUP_SPEC, **BACKUP_RULES)
     with module.reporting_errors():
         comparison = send_backup(module, "backup", "compare")
-        gaps = find_gaps(comparison, module.api.get("secret"), bool(module.api.get("status").get("rollback")))
+        gaps = find_gaps(comparison, module.api.get("secret"), read_file(LEDGER))
         if gaps:
             next_step = "use the newest backup of this environment. If there is none, see docs/runbooks/sealed-copy-missing.md"
             raise SsodError("backup-too-old", "the backup does not have the whole keyring", next_step, gaps)

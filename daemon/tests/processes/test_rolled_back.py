@@ -136,6 +136,28 @@ def test_restore_on_a_standby_undoes_a_prune_everywhere(fleet: Callable[..., Fle
     assert [(each.status()["key_id"], reported_losses(each)) for each in servers.servers] == [(new, [])] * 3
 
 
+@pytest.mark.parametrize("has_missed_it", [False, True])
+def test_restore_for_a_promotion_keeps_a_prune(fleet: Callable[..., Fleet], has_missed_it: bool) -> None:
+    servers = fleet("m1", "m2")
+    m1, m2 = servers.servers
+    new, backup = rotate(servers)
+    ledger = (m2.root / "ledger.json").read_bytes()
+    m1.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})
+    wait_for(lambda: m2.status()["held_key_ids"] == [new], "m2 has dropped it")
+    m1.stop()
+    m2.stop()
+    m2.sealed.unlink()
+    if has_missed_it:
+        (m2.root / "ledger.json").write_bytes(ledger)
+    m2.start()
+    m2.ok(
+        "POST", "/v1/secret/restore", {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY), "keep_prunes": True}
+    )
+    m2.ok("POST", "/v1/master/activate", {})
+    secret = m2.ok("GET", "/v1/secret")
+    assert (secret["held_key_ids"], len(secret["pruned_key_ids"])) == ([new], 1)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("survivor", ["m1", "m2"])
 def test_lost_change_of_master_repairs_itself(fleet: Callable[..., Fleet], postgres: Postgres, survivor: str) -> None:

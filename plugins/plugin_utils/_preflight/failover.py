@@ -56,7 +56,10 @@ def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:
     if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
         refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")
     candidates = {each["name"]: each for each in _failover_candidates(info)}
-    standbys = [name for name in candidate_hosts(failover.groups, failover.topology) if name in candidates and candidates[name]["fit"]]
+    # The inventory may still list a standby as a plain server.
+    unlisted = failover.groups.get("sso_servers", ()) if failover.topology == STANDBY_TOPOLOGY else ()
+    hosts = dict.fromkeys([*candidate_hosts(failover.groups, failover.topology), *unlisted])
+    standbys = [name for name in hosts if name in candidates and candidates[name]["fit"]]
     if not standbys:
         reasons = ". ".join(f"{name}: {'; '.join(each['reasons'])}" for name, each in candidates.items()) or "there is none"
         refusals.append(f"no standby is fit to be the master ({reasons}): see docs/runbooks/no-standby.md")

@@ -207,7 +207,8 @@ class RotationService(ServiceBase):
             if failed:
                 raise RotationRefused(
                     f"the next secret {next_key.key_id.hex()} does not become current yet, and nothing was changed: {failed[0]}",
-                    next_step="fix every condition and run it again; to continue without a server, add --without SERVER",
+                    next_step="fix every condition and run it again; to continue without a server, add --without SERVER to ssoctl, "
+                    "or run rotate_secret.yml -e sso_rotate_without=SERVER",
                     conditions=failed,
                 )
             if dry_run:

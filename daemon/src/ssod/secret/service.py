@@ -12,7 +12,7 @@ from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_ledger_records
-from ssod.core.ha.lost_changes import ledger_from_keyring
+from ssod.core.ha.lost_changes import ledger_from_keyring, without_pruned_secrets
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import (
@@ -199,9 +199,11 @@ class SecretService(ServiceBase):
         recorded = environment.backup is not None and environment.backup.sha256 == digest
         return BackupComparison(keyring, digest, recorded, reasons)
 
-    async def restore(self, call: Call, content: bytes, opener: BackupDecryptionKey, *, dry_run: bool) -> tuple[bool, Keyring]:
+    async def restore(
+        self, call: Call, content: bytes, opener: BackupDecryptionKey, *, dry_run: bool, keep_prunes: bool = False
+    ) -> tuple[bool, Keyring]:
         """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, and the
-        keyring.
+        keyring. With `keep_prunes`, a pruned secret comes back only if the database needs it.
 
         If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
         """
@@ -227,6 +229,8 @@ class SecretService(ServiceBase):
             keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired_key_ids}
         )
         keyring, own_keyring = with_database_current_key(keyring, environment), self._node.keyring
+        if keep_prunes:
+            keyring = without_pruned_secrets(keyring, self._node.ledger, environment.canaries)
         new = keyring.keys.keys() - (own_keyring.keys.keys() if own_keyring is not None else set())
         merged = with_database_current_key(keyring.with_secrets_of(own_keyring), environment)
         # A pruned secret signs nothing, even if the server still has it. The restore cancels the prune.
@@ -242,8 +246,10 @@ class SecretService(ServiceBase):
                 conditions=missing_secrets,
             )
         if changed and not dry_run:
+            # A server without a keyring may not know of a prune yet.
+            restored = keyring.keys.keys() & environment.canaries.keys() if keep_prunes else keyring.keys.keys()
             await self._adopt_restored_keyring(
-                merged.with_epoch(environment.epoch).with_backed_up_flag(environment.backup is not None), keyring.keys, rotation
+                merged.with_epoch(environment.epoch).with_backed_up_flag(environment.backup is not None), restored, rotation
             )
         return changed, keyring
 
@@ -257,7 +263,7 @@ class SecretService(ServiceBase):
                 self._repository.add_ledger_records, sign_ledger_records(records, self._require_keyring(), self._random)
             )
         await self._ledger_sync.add_and_sync(replace(rotation, records=tuple(records)))
-        await self._keyring_store.update(keyring.with_secrets_of)
+        await self._keyring_store.update(without_pruned_secrets(keyring, self._node.ledger, restored).with_secrets_of)
         await self._fetcher.refresh()
 
     async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[MasterNoticeResult]:

@@ -37,7 +37,9 @@
       when: _sso_only_checks_backup
 
     - name: Restore the master secret, after a check that the database needs this one
-      holdfast.sso.master_secret_restore: *backup
+      holdfast.sso.master_secret_restore:
+        <<: *backup
+        keep_prunes: "{{ _sso_promotion is defined }}"  # only restore_secret.yml undoes a prune on purpose
       become: true
       register: __sso_restored
       failed_when: false  # as above

@@ -7,8 +7,8 @@
   become: true
   delegate_to: "{{ item }}"
   delegate_facts: true
-  loop: "{{ (groups['sso_master'] | default([]) + groups['sso_standbys'] | default([]) + groups['sso_cluster'] | default([])) | unique
-    or groups['sso_servers'] | default([]) }}"
+  # The inventory may still list the master as a plain server.
+  loop: "{{ ['sso_master', 'sso_standbys', 'sso_cluster', 'sso_servers'] | select('in', groups) | map('extract', groups) | flatten | unique }}"
   loop_control:
     break_when: (__sso_asked.server | default({})).mastership | default('') == 'active'
   register: __sso_asked
