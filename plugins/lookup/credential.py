@@ -42,7 +42,7 @@ EXAMPLES = r"""
     url_username: "{{ account.external_id }}"
     url_password: "{{ account.credentials.password }}"
   vars:
-    account: "{{ lookup('holdfast.sso.credential', 'tax-gateway') }}"
+    account: "{{ lookup('holdfast.sso.credential', 'tax-office') }}"
   no_log: true
 """
 

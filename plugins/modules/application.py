@@ -159,8 +159,14 @@ EXAMPLES = r"""
     users: ["group:payroll", "certificate:batch7"]
     fields:
       - name: host
+      - name: user
       - name: password
         masked: true
+      - name: session_key
+        masked: true
+      - name: key
+        masked: true
+  become: true
 
 - name: Each member of payroll can have an account at the tax office
   holdfast.sso.application:
@@ -178,12 +184,14 @@ EXAMPLES = r"""
     history:
       versions: 3
       days: 7
+  become: true
 
 - name: The application and its data are deleted
   holdfast.sso.application:
     name: legacy
     state: absent
     data_loss: accept
+  become: true
 """
 
 RETURN = r"""

@@ -101,6 +101,7 @@ EXAMPLES = r"""
       - {name: session_key, characters: hex}
     expires: {password: 90d}
     merge: true
+  become: true
 
 - name: The payroll application has the first settings of the gateway, and people may change them later
   holdfast.sso.application_config:
@@ -110,6 +111,7 @@ EXAMPLES = r"""
       host: gateway.example.com
       password: "{{ vault_gateway_password }}"
     update: on_create
+  become: true
 
 - name: The payroll application has its SSH key, byte for byte
   holdfast.sso.application_config:
@@ -118,12 +120,14 @@ EXAMPLES = r"""
     properties:
       key: "{{ lookup('ansible.builtin.file', 'id_ed25519', rstrip=false) }}"
     merge: true
+  become: true
 
 - name: The old configuration is deleted
   holdfast.sso.application_config:
     application: payroll
     name: gateway-2024
     state: absent
+  become: true
 """
 
 RETURN = r"""

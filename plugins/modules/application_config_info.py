@@ -41,6 +41,7 @@ EXAMPLES = r"""
   holdfast.sso.application_config_info:
     application: payroll
     name: gateway
+  become: true
   register: result
 
 - name: Show the gateway's host

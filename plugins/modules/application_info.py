@@ -33,6 +33,7 @@ seealso:
 EXAMPLES = r"""
 - name: Read every application
   holdfast.sso.application_info:
+  become: true
   register: result
 
 - name: Show the names of disabled applications

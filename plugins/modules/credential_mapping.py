@@ -83,23 +83,27 @@ seealso:
 EXAMPLES = r"""
 - name: Alice has an account at the tax office's gateway
   holdfast.sso.credential_mapping:
-    application: tax-gateway
+    application: tax-office
     principal: user:alice
     external_id: A4711
     credentials:
       password: "{{ vault_alice_gateway_password }}"
+  become: true
 
 - name: Disable Bob's account during a vacation
   holdfast.sso.credential_mapping:
-    application: tax-gateway
+    application: tax-office
     principal: user:bob
+    external_id: B0815
     disabled_by_administrator: true
+  become: true
 
 - name: Carol's mapping is deleted
   holdfast.sso.credential_mapping:
-    application: tax-gateway
+    application: tax-office
     principal: user:carol
     state: absent
+  become: true
 """
 
 RETURN = r"""

@@ -43,7 +43,8 @@ seealso:
 EXAMPLES = r"""
 - name: Read who has an account at the tax office's gateway
   holdfast.sso.credential_mapping_info:
-    application: tax-gateway
+    application: tax-office
+  become: true
   register: result
 
 - name: Show the principals without a password

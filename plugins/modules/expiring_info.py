@@ -36,9 +36,9 @@ seealso:
 
 EXAMPLES = r"""
 # These tasks belong in a play for the host of PostgreSQL. The first change that fails ends it.
-- name: Read which passwords of billing expire within two weeks
+- name: Read which passwords of payroll expire within two weeks
   holdfast.sso.expiring_info:
-    application: billing
+    application: payroll
     within: 14d
   delegate_to: "{{ groups['sso_servers'] | first }}"
   become: true

@@ -76,18 +76,21 @@ EXAMPLES = r"""
     config: gateway
     state: rolled_back
     to_version: 3
+  become: true
 
 - name: Alice has her deleted account again
   holdfast.sso.history:
     application: tax-office
     principal: user:alice
     state: undeleted
+  become: true
 
 - name: The application is as it was before the bad playbook run
   holdfast.sso.history:
     application: payroll
     state: rolled_back
-    to_time: "2026-11-23T12:00:00Z"
+    to_time: "{{ bad_run_began }}"  # such as "2026-11-23T12:00:00Z"
+  become: true
 
 - name: The versions with the leaked password are gone
   holdfast.sso.history:
@@ -95,6 +98,7 @@ EXAMPLES = r"""
     config: gateway
     state: destroyed
     versions: [1, 2]
+  become: true
 """
 
 RETURN = r"""

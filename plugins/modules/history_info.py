@@ -54,12 +54,14 @@ EXAMPLES = r"""
 - name: Read who has changed what in the last 7 days
   holdfast.sso.history_info:
     since: "{{ '%Y-%m-%dT%H:%M:%SZ' | strftime(now().timestamp() - 7 * 86400, utc=true) }}"
+  become: true
   register: week
 
 - name: List the versions of the gateway's configuration
   holdfast.sso.history_info:
     application: payroll
     config: gateway
+  become: true
   register: gateway
 
 - name: Read which host it had in version 3
@@ -67,6 +69,7 @@ EXAMPLES = r"""
     application: payroll
     config: gateway
     version: 3
+  become: true
   register: old
 """
 

@@ -70,21 +70,36 @@ seealso:
 """
 
 EXAMPLES = r"""
+# Run these tasks on the master. /root/backup-passphrase has one line and the mode 0600. Keep a copy of it on another host.
 - name: The environment has a master secret
   holdfast.sso.master_secret:
     state: present
   become: true
-  become_user: sso-operator
-  run_once: true
 
 - name: There is a next secret, if the current one is older than a year
   holdfast.sso.master_secret:
     state: prepared
     max_age: 365
+  become: true
 
-- name: The next secret is the current one
+- name: The master has a directory for backups
+  ansible.builtin.file:
+    path: /var/lib/sso-backup
+    state: directory
+    mode: "0700"
+  become: true
+
+- name: Every secret has a verified backup, because none is used without one
+  holdfast.sso.master_secret_backup:
+    path: /var/lib/sso-backup/master-secret.age
+    passphrase_file: /root/backup-passphrase
+    reminder: "the envelope in the safe, building 2"
+  become: true
+
+- name: The next secret is the current one, if there is one
   holdfast.sso.master_secret:
     state: rotated
+  become: true
 """
 
 RETURN = r"""

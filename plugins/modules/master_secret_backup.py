@@ -99,19 +99,28 @@ seealso:
 """
 
 EXAMPLES = r"""
+# Run these tasks on the master. /root/backup-passphrase has one line and the mode 0600. Keep a copy of it on another host.
+- name: The master has a directory for backups
+  ansible.builtin.file:
+    path: /var/lib/sso-backup
+    state: directory
+    mode: "0700"
+  become: true
+
 - name: The master secret has a verified backup
   holdfast.sso.master_secret_backup:
     path: /var/lib/sso-backup/master-secret.age
-    passphrase_file: /var/lib/sso-backup/backup-passphrase
+    passphrase_file: /root/backup-passphrase
     reminder: "the envelope in the safe, building 2"
-    place: "m1:/var/lib/sso-backup, copied to the vault every night"
+  become: true
 
-- name: The master secret has a backup that the two recovery officers can open
+- name: The master secret has a second backup that the two recovery officers can open
   holdfast.sso.master_secret_backup:
-    path: /var/lib/sso-backup/master-secret.age
-    recipients:
+    path: /var/lib/sso-backup/officers.age
+    recipients:  # replace these by your own public keys, from age-keygen
       - age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
       - age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg
+  become: true
 """
 
 RETURN = r"""

@@ -43,13 +43,16 @@ seealso:
 """
 
 EXAMPLES = r"""
+# Run these tasks on the master.
 - name: Every enrolled server holds the current master secret
   holdfast.sso.master_secret_distribution:
+  become: true
 
-- name: Both standbys hold the current master secret
+- name: The servers of the inventory hold the current master secret
   holdfast.sso.master_secret_distribution:
-    servers: [m2, m3]
+    servers: "{{ groups['sso_servers'] }}"
     timeout: 30
+  become: true
 """
 
 RETURN = r"""

@@ -36,6 +36,7 @@ seealso:
 EXAMPLES = r"""
 - name: Read the master secret's key ids
   holdfast.sso.master_secret_info:
+  become: true
   register: result
 
 - name: Stop if the current secret has no verified backup

@@ -70,16 +70,19 @@ seealso:
 """
 
 EXAMPLES = r"""
+# Run these tasks on a standby or on the master. First copy the backup and its passphrase to that host, with the mode 0600.
 - name: Check whether the backup would be accepted
   holdfast.sso.master_secret_restore:
     path: /var/lib/sso-backup/master-secret.age
-    passphrase_file: /var/lib/sso-backup/backup-passphrase
+    passphrase_file: /root/backup-passphrase
+  become: true
   check_mode: true
 
-- name: The standby holds the master secret
+- name: This server holds the master secret
   holdfast.sso.master_secret_restore:
     path: /var/lib/sso-backup/master-secret.age
-    passphrase_file: /var/lib/sso-backup/backup-passphrase
+    passphrase_file: /root/backup-passphrase
+  become: true
 """
 
 RETURN = r"""

@@ -50,19 +50,27 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Check whether this standby could become the master
-  holdfast.sso.master_server:
-    state: active
-  check_mode: true
-
-- name: Promote this standby
-  holdfast.sso.master_server:
-    state: active
-    expected_epoch: 3
-
 - name: Step down before maintenance
   holdfast.sso.master_server:
     state: inactive
+  become: true
+
+- name: Read the epoch
+  holdfast.sso.master_server_info:
+  become: true
+  register: before
+
+- name: Check whether this server could become the master
+  holdfast.sso.master_server:
+    state: active
+  become: true
+  check_mode: true
+
+- name: Make this server the master, unless another one was faster
+  holdfast.sso.master_server:
+    state: active
+    expected_epoch: "{{ before.master.epoch }}"
+  become: true
 """
 
 RETURN = r"""

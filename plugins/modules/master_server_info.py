@@ -28,6 +28,7 @@ seealso:
 EXAMPLES = r"""
 - name: Read which server is the master
   holdfast.sso.master_server_info:
+  become: true
   register: result
 
 - name: Show the master and the epoch

@@ -94,6 +94,7 @@ EXAMPLES = r"""
     files: [/srv/entsso/applications.xml, /srv/entsso/mappings.xml]
     accounts: /srv/entsso/accounts.yml
     without: [MainframeLogon]
+  become: true
 """
 
 RETURN = r"""

@@ -39,6 +39,7 @@ EXAMPLES = r"""
 - name: List the rights that are not signed
   holdfast.sso.rights_adoption:
     servers: "{{ groups['sso_servers'] }}"
+  become: true
   check_mode: true
   register: result
 

@@ -56,13 +56,15 @@ EXAMPLES = r"""
 - name: The standby is enrolled
   holdfast.sso.server:
     name: m2
-    address: 10.77.1.12:7443
+    address: m2.example.com:7443
     may_become_master: true
+  become: true
 
 - name: The server no longer gets the keyring
   holdfast.sso.server:
     name: s7
     state: removed
+  become: true
 """
 
 RETURN = r"""

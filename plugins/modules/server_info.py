@@ -53,6 +53,7 @@ seealso:
 EXAMPLES = r"""
 - name: Read the state of the servers
   holdfast.sso.server_info:
+  become: true
   register: result
 
 - name: Stop if this server is detached
@@ -63,6 +64,7 @@ EXAMPLES = r"""
 - name: Prove that this server encrypts and decrypts
   holdfast.sso.server_info:
     selftest: true
+  become: true
 """
 
 RETURN = r"""

@@ -48,11 +48,13 @@ EXAMPLES = r"""
   holdfast.sso.sso_role:
     role: sso_auditor
     members: ["group:security", "certificate:audit.example.com"]
+  become: true
 
 - name: Only SSO administrators manage applications
   holdfast.sso.sso_role:
     role: sso_affiliate_administrator
     members: []
+  become: true
 """
 
 RETURN = r"""

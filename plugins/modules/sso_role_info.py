@@ -34,11 +34,14 @@ seealso:
 EXAMPLES = r"""
 - name: Read the members of all roles
   holdfast.sso.sso_role_info:
+  become: true
   register: result
 
 - name: Show the SSO administrators
   ansible.builtin.debug:
-    msg: "{{ result.roles | selectattr('role', 'eq', 'sso_administrator') | map(attribute='members') | flatten }}"
+    msg: "{{ administrators.configured + administrators.members }}"
+  vars:
+    administrators: "{{ result.roles | selectattr('role', 'eq', 'sso_administrator') | first }}"
 """
 
 RETURN = r"""

@@ -67,6 +67,7 @@ EXAMPLES = r"""
     credential: sftp-password
     config: gateway
     field: password
+  become: true
 """
 
 RETURN = r"""

@@ -35,6 +35,7 @@ EXAMPLES = r"""
 - name: Read which units get values of the payroll application
   holdfast.sso.unit_credential_info:
     application: payroll
+  become: true
   register: result
 """
 

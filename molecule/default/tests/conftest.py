@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 
@@ -15,6 +16,16 @@ from support.leaks import LeakSearch
 def sample() -> Path:
     """The playbook that stores the sample's application and configuration."""
     return PROJECT / "samples" / "store_port_configuration.yml"
+
+
+@pytest.fixture(scope="session")
+def play_with_roles(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The playbook of docs/operations/master-secret.md."""
+    page = (PROJECT / "docs/operations/master-secret.md").read_text(encoding="utf-8")
+    (text,) = re.findall(r"## In your own playbook\n.*?```yaml\n(.*?)```", page, re.DOTALL)
+    path = tmp_path_factory.mktemp("page") / "roles.yml"
+    path.write_text(text, encoding="utf-8")
+    return path
 
 
 @pytest.fixture(scope="session")

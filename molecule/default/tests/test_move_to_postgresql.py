@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 from support.environment import Environment
 from support.hosts import PROJECT
 
 # There is no way back to SQLite.
-pytestmark = pytest.mark.order(1)
+pytestmark = [pytest.mark.order(1), pytest.mark.incremental]
 
 
 @pytest.fixture(scope="module")
@@ -36,3 +37,7 @@ def test_password_survives_the_move(env: Environment, env_with_database: Environ
     assert env.status("sso1")["database"]["kind"] == "postgresql"
     assert read_password() == password
     env_with_database.wait_until_healthy()
+
+
+def test_play_with_roles_agrees_with_the_playbooks(env_with_database: Environment, play_with_roles: Path) -> None:
+    assert env_with_database.run_playbook(play_with_roles).changes == []
