@@ -35,6 +35,11 @@ DOCUMENTATION:
       description: Whether a person has confirmed the promotion, by entering the present epoch (a number that each new master raises).
       type: bool
       default: false
+    hostvars:
+      description: The variables of all hosts.
+      type: dict
+      default: {}
+      version_added: 0.4.0
 
 EXAMPLES: |
   - name: Show which standby would become the master

@@ -63,7 +63,20 @@ def _master_concerns(infos: t.Mapping[str, Fields], groups: Groups, hostvars: t.
         return [f"several servers act as the master: {', '.join(masters)}" if masters else "no active master has answered"]
     (master,) = masters
     info = infos[master]
-    return [*_inventory_concerns(master, info, groups, hostvars[master]), *_environment_concerns(info), *_snapshot_concerns(info["snapshots"] or {})]
+    return [
+        *_inventory_concerns(master, info, groups, hostvars[master]),
+        *_environment_concerns(info),
+        *_rotation_concerns(hostvars[master]["__sso_rotation_health"]),
+        *_snapshot_concerns(info["snapshots"] or {}),
+    ]
+
+
+def _rotation_concerns(result: Fields) -> t.Iterator[str]:
+    """`result` is that of the module master_secret_info."""
+    if "rotation" not in result:
+        yield f"the master does not say whether a rotation is complete: {result.get('msg')}"
+    elif result["secret"]["next_key_id"] or result["rotation"]["left"]:
+        yield "a rotation of the master secret is not complete: run rotate_secret.yml"
 
 
 def _inventory_concerns(master: str, info: Fields, groups: Groups, variables: Fields) -> t.Iterator[str]:

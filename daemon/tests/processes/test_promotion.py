@@ -157,6 +157,14 @@ def test_plain_server_keeps_the_last_keyring_when_it_restarts_as_a_standby(fleet
     assert s1.decrypt(ciphertext) == b"value"
 
 
+def test_plain_server_that_stays_one_after_all_destroys_its_sealed_copy(fleet: Callable[..., Fleet]) -> None:
+    s1 = fleet("m1", "s1")["s1"]
+    for is_allowed in (True, False):
+        allow_mastership(s1, is_allowed=is_allowed)
+        s1.send(signal.SIGHUP)
+        wait_for(lambda is_allowed=is_allowed: s1.sealed.exists() == is_allowed, "the sealed copy follows the configuration")
+
+
 def test_master_that_is_configured_as_a_plain_server_says_so_and_keeps_its_sealed_copy_until_it_is_replaced(
     fleet: Callable[..., Fleet],
 ) -> None:

@@ -28,6 +28,11 @@ def may_become_master(host: str, groups: Groups, variables: t.Mapping[str, t.Any
     return bool(boolean(variables.get("sso_may_become_master", default), strict=False))
 
 
+def is_forbidden_as_master(variables: t.Mapping[str, t.Any]) -> bool:
+    """Whether the user has set sso_may_become_master to false for the host with these variables."""
+    return not boolean(variables.get("sso_may_become_master", True), strict=False)
+
+
 def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str = "sso_servers") -> list[str]:
     """`needed` is a group that must have a host. If a group is not part of sso_servers, lists made from the groups would lack servers."""
     servers = set(groups.get("sso_servers", ()))

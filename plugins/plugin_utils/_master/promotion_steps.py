@@ -22,7 +22,7 @@ def enrolment_errors(*, host: str, info: Fields, dry_run: Fields) -> list[str]:
     if info["server"]["removed"] or enrolment is None or (can_verify and not enrolment.get("signed")):
         return [
             f"{host} was removed, or its enrolment has no valid signature (docs/runbooks/rows-rejected.md). It stores the keyring now: promote"
-            f" another server, then run remove_server.yml -e sso_removed_server={host}"
+            f" another server, then run remove_server.yml -e sso_removed_server={host} -e sso_rotate=yes"
         ]
     return [] if "master" in dry_run else [*(dry_run.get("conditions") or [dry_run["msg"]]), "repair that, and run this again"]
 
@@ -40,7 +40,8 @@ def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fiel
     environment = info.get("environment") or {}
     has_changed = environment.get("epoch", plan["epoch"]) != plan["epoch"]
     if has_changed and environment["master"] not in (None, host):
-        return [_describe_winner(environment)]
+        standby = f"{host} is a standby now, and stores the keyring. Move it to group sso_standbys, or let site.yml make it a plain server again"
+        return [_describe_winner(environment), *([standby] if plan.get("becomes_standby") else [])]
     errors = list(activation.get("conditions") or [activation["msg"]])
     if has_changed and environment["master"] is None:
         errors.append(f"no server is the master now: run this again, or go back with -e sso_new_master={plan['old_master'] or 'HOST'}")

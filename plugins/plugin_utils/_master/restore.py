@@ -79,7 +79,9 @@ def candidate_errors(*, host: str, key_id: str, backup: Fields, directory: str) 
             or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it in {directory}: bring one, or name it with"
             " -e sso_restore_file=FILE (docs/runbooks/sealed-copy-missing.md)"
         )
-    if backup["openers"]["error"]:
+    if not backup["exists"] and not os.path.isdir(directory):
+        errors.append(f"{directory} does not exist: check sso_environment and sso_control_dir, and that the inventory has its group_vars")
+    elif backup["openers"]["error"]:
         errors.append(f"{host} needs a restore, and {backup['openers']['error']}")
     return errors
 

@@ -169,7 +169,7 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
         yield (
             f"{_names_with_is_or_are(unknown)} enrolled in this environment and not in group sso_servers, so the inventory is partial or out of date. "
             f"Add {'it' if len(unknown) == 1 else 'them'} to the inventory; or remove what is gone: "
-            f"remove_server.yml -e sso_removed_server={unknown[0]}"
+            f"remove_server.yml -e sso_removed_server={unknown[0]} -e sso_rotate=yes"
         )
     if env.master in unknown:
         yield f"{env.master} is the master, and not in group sso_servers: add it there, or promote another server (promote_master.yml -e sso_new_master=HOST)"

@@ -11,6 +11,7 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import is_forbidden_as_master
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
     Groups,
@@ -33,6 +34,7 @@ class FailoverPreflight:
     environment: str = "default"
     told: str | None = None
     is_asked_for: bool = False
+    hostvars: t.Mapping[str, t.Mapping[str, t.Any]] = dataclasses.field(default_factory=dict)
 
 
 def master_is_active(environment: t.Mapping[str, t.Any] | None) -> bool:
@@ -56,6 +58,8 @@ def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:
     if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
         refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")
     candidates = {each["name"]: each for each in _failover_candidates(info)}
+    forbidden = {"fit": False, "reasons": ["its sso_may_become_master is false"]}
+    candidates |= {name: forbidden for name in candidates if is_forbidden_as_master(failover.hostvars.get(name, {}))}
     # The inventory may still list a standby as a plain server.
     unlisted = failover.groups.get("sso_servers", ()) if failover.topology == STANDBY_TOPOLOGY else ()
     hosts = dict.fromkeys([*candidate_hosts(failover.groups, failover.topology), *unlisted])

@@ -16,7 +16,7 @@ import dataclasses
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import may_become_master
+from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import is_forbidden_as_master, may_become_master
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
@@ -173,13 +173,16 @@ def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[st
         )
 
 
+def _forbidden_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
+    if is_forbidden_as_master(promotion.hostvars.get(promotion.host, {})) and not promotion.is_already_master:
+        yield f"sso_may_become_master is false for {promotion.host}: remove that from the inventory, or choose one of {promotion.other_candidates_text}"
+
+
 def _plain_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     host = promotion.host
     if not promotion.becomes_standby:
         return
     variables = promotion.hostvars.get(host, {})
-    if "sso_may_become_master" in variables and not promotion.is_listed:
-        yield f"sso_may_become_master is false for {host}: remove that from the inventory, or choose one of {promotion.other_candidates_text}"
     if promotion.server["name"] != host:
         yield f"the server on host {host} is {promotion.server['name']}: correct ansible_host of {host} in the inventory"
     if promotion.server["managed_by"] == "cluster":
@@ -220,6 +223,8 @@ def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     # An older ssod does not support this test before a restore. The test is repeated after the restore.
     if dry_run.get("problem", "malformed-request") != "malformed-request":
         conditions = dry_run.get("conditions") or [dry_run["msg"]]
+        if not promotion.look["database"]["reachable"]:  # _unreachable_database_errors says that
+            conditions = [each for each in conditions if not each.startswith("the SSO database cannot be reached")]
         yield from (each for each in conditions if not (promotion.needs_restart and each == PLAIN_SERVER_CONDITION))
 
 
@@ -227,6 +232,7 @@ def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 PROMOTION_CHECKS = (
     _cluster_promotion_errors,
     _unreachable_database_errors,
+    _forbidden_server_errors,
     _plain_server_errors,
     _secret_restore_errors,
     _unexpected_epoch_errors,

@@ -28,6 +28,7 @@ class Server:
     state: ServerInfo
     is_listed: bool
     topology: str
+    is_restoring: bool = False  # in restore_database.yml, a server may not have noticed its newer rows yet
 
 
 def reason_to_keep(server: Server) -> str:
@@ -46,6 +47,11 @@ def reason_to_keep(server: Server) -> str:
         return (
             f"the inventory lists {name} as a plain server, but it stays a standby: it follows no master now, so it may be the master, or have"
             " the last keyring. Run site.yml again when it follows one, or put it into group sso_standbys"
+        )
+    if is_standby and (server.is_restoring or (server.state.get("local_copy") or {}).get("newer_rows")):
+        return (
+            f"the inventory lists {name} as a plain server, but it stays a standby: its local copy may have values that the restored database"
+            " lacks. Restore or discard them (docs/operations/offline.md), then run site.yml"
         )
     return ""
 

@@ -9,7 +9,7 @@
   ansible.builtin.set_fact:
     _sso_event_answer: >-
       {{ (_sso_status if _sso_status.environment | default(none) else {}) | holdfast.sso.failover_plan(
-           groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string,
+           groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string, hostvars=hostvars,
            told=sso_event_environment | default(sso_environment, true) | string,
            is_asked_for=sso_expected_epoch is defined and sso_expected_epoch is not none) }}
     _sso_event_deadline: "{{ now().timestamp() + sso_event_grace | int }}"

@@ -15,6 +15,6 @@
   ansible.builtin.debug:
     msg:
       - "the backup of the master secret is {{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.path }} on this control node"
-      - "{{ 'it opens with ' ~ (_sso_backup_passphrase_file if not _sso_backup_recipients else sso_backup_reminder) }}"
+      - "{{ 'it opens with ' ~ _sso_backup_passphrase_file if not _sso_backup_recipients else 'its reminder is: ' ~ sso_backup_reminder }}"
   run_once: true
   when: _sso_current_master is truthy and not ansible_check_mode

@@ -10,6 +10,15 @@
   failed_when: false  # the next task reports it, and only servers have an ssod
   register: __sso_health
 
+- name: Ask the master for the progress of a rotation
+  holdfast.sso.master_secret_info:
+    rotation: true
+    caller: "{{ sso_operator }}"
+  become: true
+  failed_when: false  # the next task reports it
+  register: __sso_rotation_health
+  when: __sso_health.server.mastership | default('') == 'active'
+
 - name: Fail if something needs attention
   holdfast.sso.refuse:
     heading: the environment needs attention, and sso_strict is set

@@ -104,7 +104,7 @@ argument_specs:
         description:
           - Whether this server may become master. By default true in the groups C(sso_master), C(sso_standbys) and C(sso_cluster), and for
             a single server.
-          - If you set it to false, C(promote_master.yml) does not make the server a standby. The present master stays one in any case.
+          - If you set it to false, C(promote_master.yml) refuses the server. The present master stays one in any case.
         type: bool
       sso_database_engine:
         description:

@@ -212,6 +212,8 @@ class Daemon:
             config = await disk(read_config_file, self._config_path)
             if config.server.may_become_master:
                 await self._context.ha.keyring_store.start_sealed_copy(await disk(open_sealed_copy, config))
+            else:
+                await self._context.ha.keyring_store.stop_sealed_copy()
         except (SsodError, OSError, ValueError) as error:  # for example, systemd hands over a new sealing key only at a start
             log.warning("the keyring stays only in memory", reason=str(error))
 

@@ -124,6 +124,15 @@ class KeyringStore:
                 self._copy, self._retired_copy, self.cache = copy, None, None
                 await self._seal_and_use(self._node.keyring)
 
+    async def stop_sealed_copy(self) -> None:
+        """Undo `start_sealed_copy`, because this server stays a plain one after all."""
+        async with self._lock:
+            if self._copy is not None:
+                self._retired_copy, self._copy = self._copy, None
+                self._node.seal.set_key_id(None)
+                self._node.seal.set_sealing_key(None)
+        await self._destroy_retired_copy()
+
     def retire_sealed_copy(self, copy: SealedCopy) -> None:
         """`copy` is from this server's time as a standby. It is destroyed once a master has sent all its secrets."""
         self._retired_copy = copy

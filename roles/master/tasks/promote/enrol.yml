@@ -21,7 +21,7 @@
 
     - name: Refuse a server that cannot be the master
       holdfast.sso.refuse:
-        heading: "{{ _sso_candidate }} runs as a standby, but was not promoted. The master has not changed"
+        heading: "{{ _sso_candidate }} runs as a standby, but this run does not promote it"
         reasons: >-
           {{ '_master.promotion_steps.enrolment_errors' | holdfast.sso._decide(host=_sso_candidate, info=__sso_verified, dry_run=__sso_second_dry_run) }}
 

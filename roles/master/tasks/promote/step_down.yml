@@ -21,4 +21,5 @@
          else 'it does not act; the new epoch overrules it' if not _sso_promotion.old_master_acts
          else 'would be done' if ansible_check_mode
          else 'done' if __sso_stepped_down.master is defined
+         else 'it does not answer; the new epoch overrules it' if __sso_stepped_down.problem is undefined
          else 'it refused; the new epoch overrules it' }}

@@ -42,7 +42,7 @@ def deliveries(state: str = "current", **changes: t.Any) -> dict[str, str]:
 def concerns(changes: dict[str, t.Any], groups: dict[str, list[str]] = GROUPS, remaining: t.Sequence[str] = ("m1", "m2", "db1", "web1")) -> list[str]:
     """`changes` has paths into the variables of a healthy environment."""
     hostvars = {
-        "m1": {"__sso_health": server("active")},
+        "m1": {"__sso_health": server("active"), "__sso_rotation_health": {"secret": {"next_key_id": None}, "rotation": {"left": 0}}},
         "m2": {"__sso_health": server("inactive")},
         "db1": {"__sso_health": {"msg": "there is no socket"}},
         "web1": {"__sso_health": {}, "__sso_client_probe": {}, "sso_deliveries": [{}], "_sso_client_status": deliveries()},
@@ -66,6 +66,9 @@ def test_features_that_are_off_need_no_attention() -> None:
     ("path", "value", "expected"),
     [
         ("db1.__sso_health", DEAD, "db1 does not answer: no route"),
+        ("m1.__sso_rotation_health.secret.next_key_id", "ab", "run rotate_secret.yml"),
+        ("m1.__sso_rotation_health.rotation.left", 2, "run rotate_secret.yml"),
+        ("m1.__sso_rotation_health", {"msg": "not allowed"}, "not allowed"),
         ("web1.__sso_health", {"timedout": {}}, "web1 does not answer"),
         ("m2.__sso_health", {"msg": "there is no socket"}, "m2 does not answer"),
         ("m2.__sso_health.server.state", "detached", "m2: "),

@@ -28,6 +28,8 @@ class Situation(t.NamedTuple):
     stopped: tuple[str, ...] = ()
     forbidden: tuple[str, ...] = ()  # sso_may_become_master: false
     engine: str = ""
+    newer_rows: int = 0
+    is_restoring: bool = False
 
 
 def state_of(name: str, now: Situation, *, finds_database: bool) -> dict[str, t.Any]:
@@ -46,6 +48,7 @@ def state_of(name: str, now: Situation, *, finds_database: bool) -> dict[str, t.
         "server": {"name": name, "master": now.master, "key_id": "ab", "state": state, "may_become_master": name in now.standbys},
         "environment": {"id": "e", "master": now.master, "current_key_id": "ab", "master_confirmed_seconds": 1 if has_master else 99},
         "servers": [{"name": each} for each in ENROLLED],
+        "local_copy": {"newer_rows": now.newer_rows},
         "rights": {"checked": True},
     }
 
@@ -68,7 +71,7 @@ def plan(edit: t.Mapping[str, str], now: Situation) -> str:
         errors += server_errors(ServerSettings(name, groups, PLATFORM, "a:1", "a:1", engine=engine, database_host=database, database_url=url))
     if errors:
         return f"refused: {' '.join(errors)}"
-    kept = [f"{name}!" for name in present if reason_to_keep(Server(name, states[name], name in listed, TOPOLOGY))]
+    kept = [f"{name}!" for name in present if reason_to_keep(Server(name, states[name], name in listed, TOPOLOGY, now.is_restoring))]
     return " ".join(sorted(listed + kept))
 
 
@@ -84,6 +87,8 @@ EDITS: dict[str, tuple[dict[str, str], Situation, str]] = {
     "a second master": ({"s1": "master"}, HEALTHY, "refused: must have exactly one"),
     "the master forbidden": ({}, Situation(forbidden=("m1",)), "m1! m2"),
     "a standby to the plain servers": ({"m2": "servers"}, HEALTHY, "m1"),
+    "a standby with values that the database has lost": ({"m2": "servers"}, Situation(newer_rows=1), "m1 m2!"),
+    "a standby, during a restore": ({"m2": "servers"}, Situation(is_restoring=True), "m1 m2!"),
     "a standby that has taken over": ({"m2": "servers"}, TAKEN_OVER, "m1 m2!"),
     "a master whose ssod is stopped": ({"m2": "servers"}, Situation(master="m2", stopped=("m2",)), "m1 m2!"),
     "a master that is configured as a plain server": ({"m2": "servers"}, Situation(master="m2", standbys=("m1",)), "m1 m2!"),

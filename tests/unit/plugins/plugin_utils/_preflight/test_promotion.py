@@ -75,6 +75,7 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "a plain server with a cache": (promote(plain(sealed_key_id=KEY, sealing={"cache": {"max_age_seconds": 9}}), "s1", **NO_BACKUP), ["no backup"]),
     "a removed server": (promote(plain(removed=True) | LOST_DATABASE, "s1"), ["s1 was removed"]),
     "a forbidden server": (promote(plain(), "s1", hostvars={"s1": {"sso_may_become_master": "no"}}), ["sso_may_become_master is false for s1"]),
+    "a forbidden standby": (promote(server_info(), hostvars={"m2": {"sso_may_become_master": False}}), ["sso_may_become_master is false for m2"]),
     "a host with another server": (promote(plain(name="s2"), "s1"), ["the server on host s1 is s2"]),
     "a plain server of a cluster": (promote(plain(managed_by="cluster"), "s1"), ["a cluster chooses the master"]),
     "a plain server outside --limit": (promote(plain(), "s1", is_left_out=True), ["without --limit"]),
@@ -126,6 +127,8 @@ OLD_SSOD = server_info(everywhere=None, servers=[{"name": name, "may_become_mast
 FAILOVERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
     "the first of the inventory": (failover(server_info(**candidates())), [], ["m2", "m3"]),
     "only those that are fit": (failover(server_info(**candidates(m2="its copy is stale"))), [], ["m3"]),
+    "only those that are allowed": (failover(server_info(**candidates()), hostvars={"m2": {"sso_may_become_master": False}}), [], ["m3"]),
+    "one that is listed as a plain server": (failover(server_info(everywhere={"candidates": [{"name": "s1", "fit": True}]})), [], ["s1"]),
     "nobody, and why": (failover(server_info(**candidates(m2="stale", m3="silent"))), ["(m3: silent. m2: stale)"], []),
     "nobody without the database": (failover({}), ["no server that answers reaches the SSO database"], []),
     "nobody in a cluster": (failover(server_info(**candidates()), "cluster"), ["a cluster chooses", "no standby is fit"], []),
