@@ -56,6 +56,18 @@ def overruled_errors(*, host: str, info: Fields) -> list[str]:
     return [_describe_winner(environment) if environment["master"] else "another run has just stepped it down: see status.yml"]
 
 
+def cut_off_errors(*, host: str, plan: Fields, info: Fields) -> list[str]:
+    """The servers that have reported since the promotion, but have no connection to the host. No run has tested the ports between plain servers."""
+    if (plan["is_listed"] and not plan["becomes_standby"]) or not (info.get("everywhere") and info["environment"]):
+        return []
+    silent = {each["name"] for each in info["everywhere"]["servers"] if not each["answers"]} - {plan["old_master"]}
+    return [
+        f"{each['name']}: it runs, but does not reach {host}. Open the port of ssod between them, or promote another server"
+        for each in info["servers"]
+        if each["name"] in silent and each["epoch"] == info["environment"]["epoch"] and each.get("standing") == "detached"
+    ]
+
+
 def _describe_winner(environment: Fields) -> str:
     return (
         f"{environment['master']} has just become the master (epoch {environment['epoch']}), through another run or a takeover. You need not"

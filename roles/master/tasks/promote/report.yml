@@ -27,6 +27,7 @@
     heading: "{{ _sso_candidate }} is the master, but these servers do not encrypt and decrypt. See `systemctl status ssod` there"
     reasons: >-
       {{ ([] if __sso_proof.server is defined else [_sso_candidate ~ ': ' ~ __sso_proof.msg])
-         + (__sso_candidate_look | holdfast.sso.server_states(proof=__sso_proof)).unproved }}
+         + (__sso_candidate_look | holdfast.sso.server_states(proof=__sso_proof)).unproved
+         + '_master.promotion_steps.cut_off_errors' | holdfast.sso._decide(host=_sso_candidate, plan=_sso_promotion, info=__sso_proof) }}
   run_once: true
   when: not ansible_check_mode

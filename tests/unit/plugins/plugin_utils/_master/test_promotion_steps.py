@@ -63,3 +63,13 @@ def test_failed_activation_says_who_the_master_is(found: dict[str, t.Any], last:
 
 def test_run_fails_if_its_master_was_replaced_before_its_end() -> None:
     assert [bool(steps.overruled_errors(host="s1", info=info(master))) for master in ("s1", "m2", None)] == [False, True, True]
+
+
+def test_run_fails_for_a_server_that_runs_and_cannot_reach_the_former_plain_server() -> None:
+    epochs = {"m1": 4, "off": 3, "s2": 4}
+    found = info("s1", 4) | {
+        "servers": [{"name": name, "epoch": epoch, "standing": "detached"} for name, epoch in epochs.items()],
+        "everywhere": {"servers": [{"name": name, "answers": False} for name in epochs]},
+    }
+    (error,) = steps.cut_off_errors(host="s1", plan={"is_listed": False, "becomes_standby": True, "old_master": "m1"}, info=found)
+    assert error.startswith("s2: ")

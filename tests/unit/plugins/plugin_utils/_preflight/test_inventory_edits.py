@@ -6,9 +6,13 @@
 
 from __future__ import annotations
 
+import datetime
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.environment import EnvironmentPreflight, environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.settings import ServerSettings, server_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.standby import Server, new_standby_errors, reason_to_keep
@@ -19,6 +23,7 @@ ENROLLED = ("m1", "m2", "s1")
 GROUPS = ("master", "standbys", "servers", "database", "clients", "monitoring", "cluster")
 PLATFORM = {"python": "3.13", "has_systemd": True, "user": "root"}
 TOPOLOGY = "standby_promotion"
+(CA,) = load_certificates(ca.create_ca_certificate(ca.generate_private_key_pem(), "production", 1, datetime.datetime.now(datetime.UTC)))
 
 
 class Situation(t.NamedTuple):
@@ -28,6 +33,7 @@ class Situation(t.NamedTuple):
     stopped: tuple[str, ...] = ()
     forbidden: tuple[str, ...] = ()  # sso_may_become_master: false
     engine: str = ""
+    environment: str = "production"  # sso_environment, which chooses the folder with the CA
     newer_rows: int = 0
     is_restoring: bool = False
 
@@ -64,7 +70,10 @@ def plan(edit: t.Mapping[str, str], now: Situation) -> str:
     present = [name for name in servers if name not in now.off]
     listed = [name for name in present if name in named and name not in now.forbidden]
     parts = {name: state["host"]["parts"] for name, state in states.items() if "host" in state}
-    errors = environment_errors(EnvironmentPreflight(groups, states, engine=engine, parts=parts))
+    known = [ownership.certificate_fingerprint(CA)] if now.environment == "production" else []
+    trusts = [ownership.HostTrust(name, {"ca.pem": [CA]}) for name in present]
+    errors = list(ownership.check_host_ownership(ownership.ControlNodePki(now.environment, "pki", known, bool(known)), trusts).refusals)
+    errors += environment_errors(EnvironmentPreflight(groups, states, engine=engine, parts=parts))
     errors += new_standby_errors(states=states, listed=listed, servers=servers, topology=TOPOLOGY)
     url = "postgresql+psycopg://db/sso" if engine == "external" else None
     for name in present:
@@ -110,6 +119,7 @@ EDITS: dict[str, tuple[dict[str, str], Situation, str]] = {
     "the group sso_standbys dropped": ({"m2": ""}, HEALTHY, "refused: sso_removed_server=m2"),
     "the group sso_database dropped, or the group_vars of an external one": ({"db1": ""}, HEALTHY, "refused: SQLite serves one host"),
     "all but the master dropped": ({"m2": "", "s1": "", "db1": ""}, HEALTHY, "refused: would begin an empty environment"),
+    "group_vars dropped": ({}, Situation(environment="default"), "refused: m1, m2, s1: environment production"),
     "all servers dropped": (dict.fromkeys(ENROLLED, ""), HEALTHY, "refused: sso_servers"),
     "clients and monitoring dropped": ({"web1": "", "mon1": ""}, HEALTHY, "m1 m2"),
 }
