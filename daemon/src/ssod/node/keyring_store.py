@@ -87,8 +87,7 @@ def create_keyring_store(
     if is_sealed_cache_file(path):
         shred_file(path)
     elif path.exists():
-        with suppress(ConfigurationRefused):  # a plain server needs no sealing key, and without one nobody opens the file
-            store.retire_sealed_copy(SealedCopy(path, keys()))
+        store.retire_sealed_copy(lambda: SealedCopy(path, keys()))  # a plain server must start without its sealing key
     return store
 
 
@@ -104,7 +103,7 @@ class KeyringStore:
         """A server has a `copy`, or a `cache`, or neither of them."""
         self._node = node
         self._copy = copy
-        self._retired_copy: SealedCopy | None = None
+        self._retired_copy: Callable[[], SealedCopy] | None = None
         self.cache = cache
         self._disk = disk
         self._warn = warn
@@ -127,15 +126,15 @@ class KeyringStore:
     async def stop_sealed_copy(self) -> None:
         """Undo `start_sealed_copy`, because this server stays a plain one after all."""
         async with self._lock:
-            if self._copy is not None:
-                self._retired_copy, self._copy = self._copy, None
+            if (copy := self._copy) is not None:
+                self._retired_copy, self._copy = lambda: copy, None
                 self._node.seal.set_key_id(None)
                 self._node.seal.set_sealing_key(None)
         await self._destroy_retired_copy()
 
-    def retire_sealed_copy(self, copy: SealedCopy) -> None:
-        """`copy` is from this server's time as a standby. It is destroyed once a master has sent all its secrets."""
-        self._retired_copy = copy
+    def retire_sealed_copy(self, open_copy: Callable[[], SealedCopy]) -> None:
+        """The copy is from this server's time as a standby. It is destroyed once a master has sent all its secrets."""
+        self._retired_copy = open_copy
 
     async def _destroy_retired_copy(self) -> None:
         node = self._node
@@ -143,10 +142,12 @@ class KeyringStore:
             if self._retired_copy is None or node.keyring is None or not node.is_attached:
                 return
             expendable = node.keyring.keys.keys() | node.pruned_key_ids
-            with suppress(UnsealError, OSError):  # the next check tries again
-                content = await self._disk(self._retired_copy.read)
+            with suppress(UnsealError, OSError, ConfigurationRefused):  # the next check tries again
+                copy = await self._disk(self._retired_copy)
+                self._retired_copy = lambda: copy  # a token's key remembers a wrong PIN, and does not try it again
+                content = await self._disk(copy.read)
                 if content is not None and content.keyring.keys.keys() <= expendable:
-                    await self._disk(self._retired_copy.destroy)
+                    await self._disk(copy.destroy)
                     self._retired_copy = None
 
     async def _read_sealed_copy(self) -> tuple[UnsealedKeyring | None, bool]:
