@@ -17,3 +17,6 @@ bugfixes:
   - ssod - a master with ``may_become_master = false`` does not act, and says why. Servers pause if polls of the master, or connections for
     notifications, keep ending at once.
   - promote_master.yml - a restore during a promotion no longer brings pruned secrets back. ``master_secret_restore`` has the option ``keep_prunes``.
+  - role server - a directory for snapshots on a stale or hanging mount no longer keeps ``ssod`` from starting. On a host with such directories, the
+    unit no longer has ``ProtectSystem=strict``.
+  - site.yml - refuse a sealing with which systemd cannot start ``ssod``, such as a missing group of a token, before a running server gets it.

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import secrets
 import shlex
 
+import pytest
 from support.environment import Environment
 from support.waiting import wait_for
 
@@ -33,12 +35,14 @@ def test_a_change_is_saved_in_a_snapshot_that_the_backups_passphrase_opens(env: 
     env.api("sso1", "DELETE", f"/v1/applications/{name}")
 
 
-def test_ssod_starts_without_the_directory(env: Environment) -> None:
+@pytest.mark.parametrize("damage", ["true", "ln --symbolic /etc/passwd/below"], ids=["missing", "cannot be opened"])
+def test_ssod_starts_without_the_directory_and_uses_it_when_it_is_back(env: Environment, damage: str) -> None:
     directory = shlex.quote(DIRECTORY)
-    env.ssh("sso1", f"mv {directory} /srv/away")
+    env.ssh("sso1", f"mv {directory} /srv/away && {damage} {directory}")
     try:
         env.ssh("sso1", "systemctl restart ssod")
         env.wait_until_healthy()
     finally:
-        env.ssh("sso1", f"mv -T /srv/away {directory} && systemctl restart ssod")
-    env.wait_until_healthy()
+        env.ssh("sso1", f"rm -f {directory} && mv -T /srv/away {directory}")
+    snapshot = json.loads(env.ssh("sso1", "ssoctl snapshot create --json"))["snapshot"]
+    assert env.host("sso1").file(f"{DIRECTORY}/{snapshot}").exists

@@ -85,6 +85,14 @@ def test_check_mode_predicts_the_change_and_makes_no_key(env: Environment) -> No
     assert {host: env.ssh(host, KEYS) for host in SEALING_VARIABLES} == before
 
 
+def test_sealing_with_which_ssod_would_not_start_is_refused(env: Environment) -> None:
+    fingerprint = "systemctl show --property MainPID ssod; systemctl cat ssod; cat /etc/ssod/ssod.toml"
+    before = env.ssh("m1", fingerprint)
+    run = env.run_failing_playbook("site", *options(env, "m1"), "-e", "sso_sealing_token_groups=misspelt")
+    assert "systemd on m1 cannot start a unit with" in run.text
+    assert env.ssh("m1", fingerprint) == before
+
+
 def test_plain_server_decrypts_while_the_masters_change_their_sealing(env: Environment, decrypts: Callable[[str], bool], report: Report) -> None:
     done = threading.Event()
 

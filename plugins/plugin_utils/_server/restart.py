@@ -48,7 +48,6 @@ def _server_needs_restart(variables: t.Mapping[str, t.Any], written: t.Sequence[
         host["current"] != variables["_sso_installation"]["wheels"]["directory"],
         host["unit"]["needs_daemon_reload"],
         "start" in host["unit"]["stale"],
-        (variables.get("__sso_snapshot_directories") or {}).get("needs_restart"),
         *((variables.get(name) or {}).get("changed") for name in written),
     )
     return bool(host["unit"]["is_active"]) and any(reasons)

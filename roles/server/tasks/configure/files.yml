@@ -1,4 +1,11 @@
 ---
+- name: Try a new sealing before a working server gets it
+  ansible.builtin.include_tasks: sealing/try_unit.yml
+  vars:
+    _sso_dropin: "{{ lookup('ansible.builtin.template', 'sealing.conf.j2') }}"
+    _sso_tried_settings: "{{ _sso_dropin.splitlines() | select('contains', '=') }}"
+  when: __sso_state.host.unit.is_active and _sso_dropin | hash('sha256') != __sso_state.host.files[_sso_sealing_dropin].sha256 | default('')
+
 - name: Configure ssod, its unit and the rotation of its audit log
   ansible.builtin.template:
     src: "{{ item.src }}"

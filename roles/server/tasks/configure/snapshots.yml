@@ -65,5 +65,4 @@
 - name: Record whether the places must be tried at the end of the run
   ansible.builtin.set_fact:
     _sso_snapshot_settings_changed: >-
-      {{ _sso_plan.changed or __sso_rclone_config is changed or __sso_rclone_removal is changed or __sso_snapshot_directories is changed
-         or __sso_snapshot_directories.needs_restart | default(false) }}
+      {{ _sso_plan.changed or __sso_rclone_config is changed or __sso_rclone_removal is changed or __sso_snapshot_directories is changed }}

@@ -2,7 +2,6 @@
 # ssod is RESTARTED if it runs, and one of these is true:
 #   * another build is installed than the one that it runs
 #   * ssod.toml, the unit or a sealing key has changed since its start, or systemd has not read a changed unit
-#   * a directory for snapshots has appeared since its start
 # It is RELOADED if only its certificate, its CA, or `check_rights` in ssod.toml has changed. plugins/plugin_utils/_server/restart.py decides.
 #
 # Standbys restart first and the master last, one at a time. The run ends if a server does not come back, or would lose its only keyring.

@@ -9,7 +9,7 @@
     _sso_os: "{{ _sso_platform.os }}"
     _sso_plan:
       changed: true
-      files: "{{ _sso_all_files | selectattr('dest', 'in', [_sso_sealing_dropin] + ([] if _sso_places_problem is defined else [_sso_unit])) }}"
+      files: "{{ _sso_all_files | selectattr('dest', 'in', [_sso_sealing_dropin, _sso_unit]) }}"
   block:
     - name: Read the state of this host
       ansible.builtin.import_tasks: state/read.yml
@@ -21,11 +21,6 @@
       block:
         - name: Prepare the places for snapshots
           ansible.builtin.include_tasks: configure/snapshots.yml
-
-        - name: Try the directories in a unit
-          ansible.builtin.import_tasks: standby/try_unit.yml
-          vars:
-            _sso_tried_settings: "{{ lookup('ansible.builtin.template', 'ssod.service.j2').splitlines() | select('match', 'ReadWritePaths=') }}"
       rescue:
         - name: Continue without these places, and report that at the end
           ansible.builtin.set_fact:
@@ -38,13 +33,6 @@
     - name: Prepare the token
       ansible.builtin.include_tasks: sealing/token.yml
       when: sso_sealing_provider == 'pkcs11'
-
-    - name: Try a new sealing in a unit
-      ansible.builtin.include_tasks: standby/try_unit.yml
-      vars:
-        _sso_dropin: "{{ lookup('ansible.builtin.template', 'sealing.conf.j2') }}"
-        _sso_tried_settings: "{{ _sso_dropin.splitlines() | select('contains', '=') }}"
-      when: _sso_dropin | hash('sha256') != __sso_state.host.files[_sso_sealing_dropin].sha256 | default('')
 
     - name: Give the unit its sealing key and its directories for snapshots
       ansible.builtin.import_tasks: configure/files.yml

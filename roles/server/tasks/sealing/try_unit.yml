@@ -1,5 +1,5 @@
 ---
-# A setting that systemd cannot apply, such as a stale mount or a missing group, would keep ssod from starting again.
+# A setting that systemd cannot apply, such as a missing path or group of a token, would keep ssod from starting again.
 - name: Check that systemd can start a unit with these settings
   ansible.builtin.command:
     argv: >-
