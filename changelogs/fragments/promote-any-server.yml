@@ -20,3 +20,5 @@ bugfixes:
   - role server - a directory for snapshots on a stale or hanging mount no longer keeps ``ssod`` from starting. On a host with such directories, the
     unit no longer has ``ProtectSystem=strict``.
   - site.yml - refuse a sealing with which systemd cannot start ``ssod``, such as a missing group of a token, before a running server gets it.
+  - promote_master.yml - restore a secret that the new master lacks after a rollback of the database. The run ignored the backups and ``sso_restore_file``.
+  - ssod - the sealed cache of a former standby does not replace a copy that has a secret which the master lacks.

@@ -45,6 +45,7 @@ def status_view(response: t.Mapping[str, t.Any]) -> Fields:
         "servers": None if servers is None else [server_view(server) for server in servers],
         "standbys": response.get("standbys"),
         "takeovers": response.get("takeovers"),
+        "rollback": response.get("rollback"),
         "rights": response.get("rights"),
         "snapshots": response.get("snapshots"),
         "local_copy": response.get("local_copy"),

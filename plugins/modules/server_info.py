@@ -144,6 +144,11 @@ takeovers:
   returned: success
   type: dict
   version_added: 0.4.0
+rollback:
+  description: What the database has C(lost) in a rollback, and the C(missing_key_ids) of this server. V(none) if nothing is lost or missing.
+  returned: success
+  type: dict
+  version_added: 0.4.0
 rights:
   description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
   returned: success

@@ -101,6 +101,18 @@ def backup_errors(*, result: Fields, backup: Fields) -> list[str]:
     return [result["msg"], *files]
 
 
+def describe_missing(*, key_ids: t.Sequence[str], backup: Fields, result: Fields, check_mode: bool) -> str:
+    """Whether the backup has brought back the secrets that a server lacked. `result` is that of the restore, if there was one."""
+    missing = ", ".join(each for each in key_ids if each not in result.get("restored", {}).get("key_ids", ()))
+    if not missing:
+        return f"{'would be done, ' if check_mode else ''}from {os.path.basename(backup['file'])}"
+    if not backup["exists"]:
+        reason = _missing_named_file(backup) or "no backup is known to have it: name one with -e sso_restore_file=FILE"
+    else:
+        reason = backup["openers"]["error"] or "; ".join(backup_errors(result=result, backup=backup)) or f"it is not in {backup['file']}"
+    return f"NOT {missing}: {reason}"
+
+
 def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: Fields, directory: str) -> dict[str, t.Any]:
     """The `recipients` of a new key for snapshots, and the `sha256` of the restored backup. Empty if the key's protection is not known.
 

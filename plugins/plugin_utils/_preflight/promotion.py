@@ -122,6 +122,8 @@ def plan_promotion(promotion: PromotionPreflight) -> dict[str, t.Any]:
         "needs_restart": promotion.needs_restart,
         "has_working_master": promotion.has_working_master,
         "needs_restore": promotion.needs_restore,
+        # After a rollback, the host may lack other secrets than the database's current one. They may be lost for good, so they refuse nothing.
+        "missing_key_ids": [] if promotion.needs_restore else (promotion.look.get("rollback") or {}).get("missing_key_ids", []),
         # The resource that the cluster must move. The master follows the database.
         "resource": promotion.moved if promotion.topology == "database_cluster" else "sso-master-clone",
     }

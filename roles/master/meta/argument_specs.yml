@@ -120,7 +120,7 @@ argument_specs:
         type: str
       sso_restore_file: &restore_file
         description:
-          - The backup on the control node to restore. A promotion restores it if the new master has no keyring.
+          - The backup on the control node to restore. A promotion restores it if the new master lacks a master secret.
           - By default the newest one that contains the current master secret.
         type: path
       sso_restore_protection: &protection

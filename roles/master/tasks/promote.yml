@@ -8,10 +8,10 @@
 - name: Ask the new master for its state
   ansible.builtin.import_tasks: promote/ask_candidate.yml
 
-- name: Choose a backup, in case the new master has no keyring
+- name: Choose a backup, in case the new master lacks a secret
   ansible.builtin.import_tasks: restore/choose_backup.yml
   vars:
-    _sso_wanted_key_id: "{{ _sso_promotion.key_id }}"
+    _sso_wanted_key_id: "{{ _sso_promotion.missing_key_ids | first | default(_sso_promotion.key_id) }}"
 
 - name: Refuse a promotion that cannot work
   ansible.builtin.import_tasks: promote/preflight.yml
@@ -29,6 +29,10 @@
       delegate_to: "{{ _sso_candidate }}"
       run_once: true
   when: not (_sso_promotion.is_listed or _sso_promotion.needs_restart or _sso_is_cluster)
+
+- name: Give the new master the secrets that a rollback has taken
+  ansible.builtin.include_tasks: promote/restore_missing.yml
+  when: _sso_promotion.missing_key_ids is truthy and not (ansible_check_mode and _sso_promotion.needs_restart)
 
 - name: Promote
   when: not _sso_promotion.is_done

@@ -31,3 +31,11 @@
          + '_master.promotion_steps.cut_off_errors' | holdfast.sso._decide(host=_sso_candidate, plan=_sso_promotion, info=__sso_proof) }}
   run_once: true
   when: not ansible_check_mode
+
+- name: Fail if the named backup has not brought the missing secrets back
+  holdfast.sso.refuse:
+    reasons: >-
+      {{ _sso_candidate }} is the master, but still lacks the master secret {{ __sso_proof.rollback.missing_key_ids | join(', ') }}. See the report
+      above, and run this again with a backup that has it (docs/runbooks/rolled-back.md)
+  run_once: true
+  when: sso_restore_file | default('') is truthy and __sso_proof.rollback.missing_key_ids | default([]) is truthy and not ansible_check_mode

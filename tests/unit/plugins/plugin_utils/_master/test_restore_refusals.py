@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import (
     Request,
     choose_backup,
+    describe_missing,
     explain_proof,
     restore_errors,
     snapshot_key_source,
@@ -66,3 +67,19 @@ def test_key_for_snapshots_is_only_for_whom_the_inventory_names(
     (tmp_path / "a.age.about.json").write_text('{"key_ids": [], "recipients": ["age1stranger"]}')
     backup = {"file": str(tmp_path / "a.age"), "openers": {"kind": kind}}
     assert snapshot_key_source(backup=backup, recipients=recipients, shares=shares, directory=str(tmp_path)).get("recipients") == expected
+
+
+@pytest.mark.parametrize(
+    ("backup", "result", "expected"),
+    [
+        ({}, {"restored": {"key_ids": ["k1", "k2", "k3"]}}, "from b.age"),
+        ({}, {"restored": {"key_ids": ["k1", "k2"]}}, "NOT k3: it is not in /b.age"),
+        ({}, {"msg": "it is cut off"}, "NOT k2, k3: it is cut off; the backup was /b.age"),
+        ({"openers": {"error": "no identity"}}, {}, "NOT k2, k3: no identity"),
+        ({"exists": False}, {}, "NOT k2, k3: sso_restore_file is /b.age, which is not a file"),
+        ({"exists": False, "file": ""}, {}, "NOT k2, k3: no backup is known to have it"),
+    ],
+)
+def test_report_says_which_missing_secrets_are_not_back(backup: dict[str, t.Any], result: dict[str, t.Any], expected: str) -> None:
+    backup = {"file": "/b.age", "exists": True, "openers": {"error": ""}} | backup
+    assert describe_missing(key_ids=["k2", "k3"], backup=backup, result=result, check_mode=False).startswith(expected)

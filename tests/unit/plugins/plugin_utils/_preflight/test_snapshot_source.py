@@ -52,6 +52,11 @@ def test_standby_reads_the_place_if_the_master_is_down() -> None:
     assert chosen("", DOWN, server("m2", "passive", {"server m1": "3", "server m2": "2"})) == ("m2", OWN)
 
 
+def test_plain_server_reads_no_place_because_it_has_none() -> None:
+    plain = server("s1") | {"server": {"mastership": "passive", "may_become_master": False}}
+    assert chosen("", DOWN, plain, server("s2", "passive", {"server s2": "2"})) == ("s2", OWN)
+
+
 def test_choice_says_why_there_is_no_snapshot() -> None:
     assert chosen("", server("m1")) == ("", "snapshots are off on m1")
     assert chosen("", server("m1", places={"server m1": None})) == ("", "no place has one yet")
