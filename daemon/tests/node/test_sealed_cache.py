@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 
 import pytest
-from keys import secret
+from keys import make_keyring, secret
 from simulation import ADMIN, APP, START_TIME, Host, World
 
 from ssod.access.revocation_repository import CertificateRepository
@@ -254,6 +254,19 @@ def test_former_standby_does_not_use_its_sealed_copy_as_a_cache(run: Run) -> Non
         content = s1.sealed.read()
         assert content is not None
         assert content.confirmed is not None
+
+    run(scenario)
+
+
+def test_cache_does_not_replace_a_former_standbys_copy_that_has_more_secrets(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        _, s1, sealed = await start_with_ciphertext(world)
+        assert s1.node.keyring is not None
+        s1.sealed.write(s1.node.keyring.with_secrets_of(make_keyring(99, environment=s1.node.keyring.environment)))
+        assert decrypts(await restart_s1(world), sealed)
+        content = s1.sealed.read()
+        assert content is not None
+        assert secret(99).id in content.keyring.keys
 
     run(scenario)
 

@@ -100,10 +100,23 @@ class SealedCache:
         ):
             return
         async with self._lock:
-            if not self._node.health.server_removed_message and await self._write(
+            if self._last_write is None and await self._is_copy_with_more_secrets(keyring):
+                node.seal.set_problem(
+                    "there is no sealed cache, because this former standby's copy has a secret that the master lacks", self._warn
+                )
+            elif not self._node.health.server_removed_message and await self._write(
                 keyring, cache_expiry.new_keyring_confirmation(now)
             ):
                 self._last_write = written
+
+    async def _is_copy_with_more_secrets(self, keyring: Keyring) -> bool:
+        try:
+            content = await self._disk(self.copy.read)
+        except (UnsealError, OSError):
+            return False
+        if content is None or content.confirmed is not None or content.keyring.environment != keyring.environment:
+            return False
+        return bool(content.keyring.keys.keys() - keyring.keys.keys() - self._node.pruned_key_ids)
 
     async def record_age(self) -> None:
         """Record the age of a cache that is in use. Without this, the cache would look younger if the clock is set back before the
