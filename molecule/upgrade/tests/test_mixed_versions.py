@@ -44,3 +44,17 @@ def test_other_version_activates_a_pending_value(env: Environment, writer: str, 
     wait_for(lambda: password(env, writer, path) == password(env, reader, path) != "first", "both serve the new value")
     versions = env.api(writer, "GET", f"{path}/history")["versions"]
     assert (versions[0]["state"], versions[-1]["state"], versions[-1]["written"]["server"]) == ("current", "kept", writer)
+
+
+def test_old_plain_server_is_promoted_from_the_backup(env: Environment, previous: Release) -> None:
+    before = password(env, "s1", f"{APPLICATION}/config/s1")
+    for host in ("m2", "m1"):
+        env.ssh(host, "systemctl stop ssod")
+    assert "this ssod also restores secrets that were pruned" in env.run_playbook("promote_master", "-e", "sso_new_master=s1").text
+    assert (env.server("s1")["version"], password(env, "s1", f"{APPLICATION}/config/s1")) == (previous.version, before)
+    for host in ("m1", "m2"):
+        env.ssh(host, "systemctl start ssod")
+    env.wait_until_healthy()
+    env.run_playbook("promote_master", "-e", "sso_new_master=m1")
+    env.run_playbook("site")
+    assert env.server("s1")["may_become_master"] is False
