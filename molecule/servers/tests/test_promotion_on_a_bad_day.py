@@ -113,4 +113,4 @@ def test_secret_that_only_a_backup_has_comes_back_after_a_rollback(env: Environm
     assert [env.server(each)["key_id"] for each in env.servers] == [key_id] * 3
     assert env.api("s1", "POST", "/v1/decrypt", VALUE | {"ciphertext": ciphertext})["plaintext"] == PLAINTEXT
     env.run_playbook(*promotion("m1"))
-    env.run_playbook("backup_secret")
+    env.run_playbook("rotate_secret")  # this only re-encrypts the restored values
