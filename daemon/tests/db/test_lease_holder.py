@@ -18,7 +18,7 @@ from sqlalchemy import text
 from ssod.core.ha.lease import DaemonInstance
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.environment import EnvironmentRepository
+from ssod.db.environment import EnvironmentRepository, lock_and_read_environment
 from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
 
@@ -141,6 +141,17 @@ def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postg
             [partial(ServerRepository(database).enrol, "s1", "s1:1", False, NOW), partial(mastership.confirm_mastership, "m1", 1)]
         )
         assert isinstance(writing[1], float)
+    database.dispose()
+
+
+def test_writer_that_has_locked_the_environment_gives_up_before_the_master_does(postgres: Postgres) -> None:
+    url = postgres.url()
+    create_schema(url)
+    database = Database(create_database_engine(url))
+    with database.transaction() as connection:
+        assert connection.exec_driver_sql("SHOW lock_timeout").scalar() == "4s"
+        lock_and_read_environment(connection)
+        assert connection.exec_driver_sql("SHOW lock_timeout").scalar() == "2s"
     database.dispose()
 
 

@@ -46,11 +46,11 @@ def read_environment_and_clock(connection: Connection, *, lock: bool = False, sh
     )
     if lock:
         statement = statement.with_for_update(read=share, of=t.environment)
-    row = connection.execute(statement).one()
-    keys_query = select(t.master_key).order_by(t.master_key.c.created_at)
     if lock and connection.dialect.name == "postgresql":
-        keys_query = keys_query.add_columns(_SHORT_LOCK_TIMEOUT)
-    keys = connection.execute(keys_query).all()
+        # The outer query shortens the limit once the row is locked, and before any later statement can wait for a table.
+        statement = select(statement.subquery(), _SHORT_LOCK_TIMEOUT)
+    row = connection.execute(statement).one()
+    keys = connection.execute(select(t.master_key).order_by(t.master_key.c.created_at)).all()
     newest = connection.execute(
         select(t.backup).where(t.backup.c.key_id == row.current_key_id).order_by(t.backup.c.verified_at.desc()).limit(1)
     ).one_or_none()
