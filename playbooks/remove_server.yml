@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.remove_server -i INVENTORY -e sso_removed_server=HOST -e sso_rotate=yes|no [-e sso_server_is_gone=true]
 # Removes HOST from the environment. All other servers refuse its certificate at once. If HOST can be reached, its secrets are wiped. No
-# other server is restarted. docs/operations/servers.md says how to undo the removal.
+# other server is restarted. A member first leaves its cluster. docs/operations/servers.md says how to undo the removal.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:
@@ -33,6 +33,10 @@
   gather_facts: false
   vars: *fast
   tasks:
+    - name: Leave out the hosts that are not members of the database cluster
+      ansible.builtin.meta: end_host
+      when: sso_topology | default('') == 'database_cluster' and inventory_hostname in _sso_leaving.skipped | default([])
+
     - name: Check whether the database's host allows pipelining
       holdfast.sso.server_info:
       failed_when: false  # this only finds out how to connect to the host, which may have no running ssod

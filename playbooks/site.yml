@@ -21,6 +21,28 @@
         name: holdfast.sso.server
         tasks_from: environment
 
+    - name: Find the members of the cluster that the inventory lists as something else
+      ansible.builtin.group_by:
+        key: _sso_former_members
+      changed_when: false
+      when: "'sso_cluster' not in group_names and 'agent' in _sso_checked.parts"
+
+- name: Plan the members of the cluster, and refuse a change that could split it
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster', '_sso_former_members') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Plan the members of the cluster
+      ansible.builtin.include_role:
+        name: holdfast.sso.cluster
+        tasks_from: preflight
+      vars:
+        _sso_also_asked: "{{ ansible_play_hosts }}"
+      # Skip this if the master joins a database cluster that others manage.
+      when: &cluster_is_ours not (sso_topology == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
+
 - name: Run the quorum device
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_quorum_device') }}"
   become: true
@@ -43,8 +65,9 @@
     - name: Form the cluster
       ansible.builtin.include_role:
         name: holdfast.sso.cluster
-      # Skip this if the master joins a database cluster that others manage.
-      when: not (sso_topology == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
+      vars:
+        _sso_is_planned: true
+      when: *cluster_is_ours
 
 - name: Run the SSO database
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
@@ -82,6 +105,7 @@
     - name: Let the cluster choose the master
       ansible.builtin.include_role:
         name: holdfast.sso.cluster_master
+      when: not (ansible_check_mode and _sso_member_plan.steps | default([]))  # then the cluster still has its old members
 
 - name: Give the environment its master, and check that every server holds its secret
   hosts: sso_servers
@@ -90,6 +114,12 @@
   gather_facts: false
   vars: *fast
   tasks:
+    - name: Repair the database of a rebuilt cluster, and remove the lost members
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: rebuilt_cluster
+      when: _sso_lost_members is defined
+
     - name: Give the environment its master
       ansible.builtin.include_role:
         name: holdfast.sso.master
@@ -101,6 +131,8 @@
         name: holdfast.sso.master
         tasks_from: status
         public: false
+      vars:
+        _sso_shows_cluster: false  # a later play waits for the members
       run_once: true
       when: *some_server_is_configured
 
@@ -153,6 +185,19 @@
       ansible.builtin.import_role:
         name: holdfast.sso.server
         tasks_from: state/report_unreachable
+
+- name: Check that every member of the cluster could take over
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Check that every member could take over
+      ansible.builtin.include_role:
+        name: holdfast.sso.cluster_master
+        tasks_from: failover
+      when: not ansible_check_mode and _sso_restore is not defined  # an unfit member must not stop a restore
 
 - name: With sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/strict.yml

@@ -39,7 +39,8 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that `scripts/test ci` does not run.
-        scenario: [acme, clients, cluster, database_pair, distributions, hosts, interrupted, lost_database, monitoring, patroni, restore,
+        scenario: [acme, clients, cluster, cluster_members, database_pair, distributions, hosts, interrupted, interrupted_member,
+                   lost_database, monitoring, patroni, restore,
                    runner, servers, snapshots, store, upgrade]
     steps:
       - uses: actions/checkout@v5

@@ -9,6 +9,7 @@ platforms:
   - {name: q1, release: bookworm, layers: [quorum], groups: [sso_quorum_device], user: admin, password: "€ of q1"}
   - {name: db1, release: bookworm, layers: [postgresql, ubuntu], groups: [sso_database], user: admin, password: "€ of db1"}
   - {name: s1, release: trixie, layers: [ssod], groups: [sso_servers], user: admin, password: "€ of s1"}
+  - {name: c3, release: bookworm, layers: [pacemaker, ssod], groups: [spare], user: admin, password: "€ of c3"}
 ansible:
   executor:
     args:

@@ -18,15 +18,15 @@ description:
 positional: _input
 options:
   _input:
-    description: The function. C(_cluster.members.list_nodes) is C(list_nodes) in C(plugins/plugin_utils/_cluster/members.py).
+    description: The function. C(_cluster.members.link_addresses) is C(link_addresses) in C(plugins/plugin_utils/_cluster/members.py).
     type: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Show the nodes of the cluster
+- name: Show the addresses of the members
   ansible.builtin.debug:
-    msg: "{{ '_cluster.members.list_nodes' | holdfast.sso._decide(members=groups['sso_cluster'], hostvars=hostvars) }}"
+    msg: "{{ '_cluster.members.link_addresses' | holdfast.sso._decide(names=groups['sso_cluster'], hostvars=hostvars) }}"
 """
 
 RETURN = r"""

@@ -64,6 +64,12 @@ DOCUMENTATION:
       type: bool
       default: false
       version_added: 0.3.0
+    lost:
+      description: The members that the run gives up. They may be enrolled, and missing from the inventory.
+      type: list
+      elements: str
+      default: []
+      version_added: 0.4.0
     restores_database:
       description: Whether the run restores the SSO database. Then the database may be empty, and servers may have left the inventory.
       type: bool

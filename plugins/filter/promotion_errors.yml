@@ -53,6 +53,12 @@ DOCUMENTATION:
       type: dict
       default: {}
       version_added: 0.4.0
+    obstacles:
+      description: What would prevent a failover in the host's cluster.
+      type: list
+      elements: dict
+      default: []
+      version_added: 0.4.0
     is_left_out:
       description: Whether C(--limit) leaves the host out.
       type: bool

@@ -28,6 +28,10 @@ DOCUMENTATION:
       description: Whether the operator says that the host is lost for good.
       type: bool
       default: false
+    leaving:
+      description: The plan by which the server leaves its cluster, if Holdfast manages that cluster.
+      type: dict
+      version_added: 0.4.0
 
 EXAMPLES: |
   - name: Refuse the removal, with every reason

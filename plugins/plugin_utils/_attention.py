@@ -35,7 +35,8 @@ def find_concerns(*, groups: Groups, remaining: t.Sequence[str], hostvars: t.Map
             infos[host] = info
             concerns += [f"{host}: {each}" for each in _server_concerns(info)]
         concerns += [f"{host}: {each}" for each in delivery_concerns(variables)]
-    return concerns + _master_concerns(infos, groups, hostvars)
+    obstacles = [each for host in infos for each in seen[host].get("__sso_cluster_health", {}).get("member", {}).get("obstacles", ())]
+    return [*concerns, *dict.fromkeys(each["text"] for each in obstacles), *_master_concerns(infos, groups, hostvars)]
 
 
 def _server_concerns(info: Fields) -> t.Iterator[str]:

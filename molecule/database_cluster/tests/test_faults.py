@@ -6,12 +6,11 @@ import pytest
 from support import cluster_faults as faults
 from support.cluster import Cluster
 from support.cluster_faults import Fault, Incident, assert_survives, select_faults
-from support.environment import Environment
+from support.faults import REPLICATION_SOURCE_FILE, stop_replication
 from support.probes import Probes
 from support.report import FAULT_RUNS, Report
 from support.waiting import wait_for
 
-REPLICATION_SOURCE_FILE = "/etc/postgresql/17/main/conf.d/sso-database-source.conf"
 FAULTS = select_faults(
     faults.postgresql_killed,
     faults.master_moved,
@@ -32,13 +31,6 @@ def best_standby(incident: Incident) -> str:
     """The standby that Pacemaker would promote now."""
     score = "crm_attribute --name master-sso-database --lifetime forever --query --quiet --node "
     return max(incident.cluster.others(incident.master), key=lambda host: int(incident.cluster.env.ssh(host, score + host).strip()))
-
-
-def stop_replication(env: Environment, host: str) -> None:
-    """Give a standby an address where no primary answers."""
-    env.ssh(host, f"cat >{REPLICATION_SOURCE_FILE}", stdin=f"primary_conninfo = 'host=127.0.0.1 port=1 application_name={host}'\n".encode())
-    env.sql(host, "SELECT pg_reload_conf()")
-    wait_for(lambda: env.sql(host, "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'") == "0", "the standby receives nothing")
 
 
 def lose_primary_while_the_best_standby_is_behind(incident: Incident) -> bool:

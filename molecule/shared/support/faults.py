@@ -12,6 +12,7 @@ from .environment import Environment
 from .waiting import wait_for
 
 CERTIFICATE = "/etc/ssod/tls/server.pem"
+REPLICATION_SOURCE_FILE = "/etc/postgresql/17/main/conf.d/sso-database-source.conf"
 
 
 def signal_ssod(env: Environment, host: str, signal: str) -> None:
@@ -59,3 +60,10 @@ def reissue_certificate(env: Environment, host: str, days: int) -> None:
         new = new.add_extension(extension.value, extension.critical)
     issued = new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)  # type: ignore[arg-type]
     env.ssh(host, f"cat >{CERTIFICATE}", stdin=issued)
+
+
+def stop_replication(env: Environment, host: str) -> None:
+    """Give a standby an address where no primary answers."""
+    env.ssh(host, f"cat >{REPLICATION_SOURCE_FILE}", stdin=f"primary_conninfo = 'host=127.0.0.1 port=1 application_name={host}'\n".encode())
+    env.sql(host, "SELECT pg_reload_conf()")
+    wait_for(lambda: env.sql(host, "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'") == "0", "the standby receives nothing")

@@ -32,7 +32,7 @@ class MasterCluster:
 
 def plan_master(cluster: MasterCluster) -> dict[str, t.Any]:
     """Whether the cluster `is_formed`, the `errors` against it, whether it `fences`, and the names of its `nodes`. A cluster that somebody else
-    has made may use other names than the inventory.
+    has made may use other names than the inventory. On the members that are `given_up`, the resource should run, and does not.
     """
     answers = {name: cluster.hostvars[name].get("__sso_cluster", {}) for name in {*cluster.members, cluster.name}}
     nodes = {name: (answers[name].get("stdout_lines") or [name])[-1] for name in cluster.members}
@@ -46,7 +46,16 @@ def plan_master(cluster: MasterCluster) -> dict[str, t.Any]:
         "errors": list(_errors(cluster, status, offline)) if is_formed else [],
         "fences": 'stonith-enabled="false"' not in status,
         "nodes": list(nodes.values()),
+        "given_up": [name for name, node in nodes.items() if is_formed and _lacks_master_resource(status, node)],
     }
+
+
+def _lacks_master_resource(status: str, node: str) -> bool:
+    """Pacemaker never tries a node again on which it has once missed the agent."""
+    clone = re.search('<clone id="sso-master-clone".*?</clone>', status, re.DOTALL)
+    is_available = f'<node name="{node}"' in "".join(re.findall('<node name=[^>]* standby="false"', status))
+    is_banned = f'resource="sso-master-clone" node="{node}"' in status
+    return clone is not None and f'<node name="{node}"' not in clone[0] and is_available and not is_banned
 
 
 def _errors(cluster: MasterCluster, status: str, offline: t.Sequence[str]) -> t.Iterator[str]:
@@ -76,3 +85,23 @@ def describe_members(*, hosts: t.Sequence[str], hostvars: HostVars) -> list[str]
     answers = {name: hostvars[name].get("__sso_member", {}) for name in hosts}
     servers = {name: answer.get("server", {}) for name, answer in answers.items()}
     return [f"{name}: {', '.join(each.get('unfit') or ()) or each.get('sentence', answers[name].get('msg', 'no answer'))}" for name, each in servers.items()]
+
+
+def judge_failover(*, obstacles: t.Sequence[t.Mapping[str, str]], has_changed_members: bool) -> dict[str, list[str]]:
+    """The `errors` and the `warnings` at the end of site.yml. What a person has chosen fails only a run that has changed the members."""
+    is_paused = any(each["kind"] == "paused" for each in obstacles)
+    faults = () if is_paused else ("quorum", "stuck", "unfit")
+    errors = [each["text"] for each in obstacles if has_changed_members or each["kind"] in faults]
+    return {"errors": errors, "warnings": [each["text"] for each in obstacles if each["text"] not in errors]}
+
+
+def move_errors(*, obstacles: t.Sequence[t.Mapping[str, str]], node: str, gets_secret: bool = False) -> list[str]:
+    """Why the cluster would not move the master to `node`. With `gets_secret`, the run makes its ssod fit first."""
+
+    def counts(kind: str, member: str = "", resource: str = "", **_text: str) -> bool:
+        if kind == "unfit":
+            return member == node and not (gets_secret and resource == "sso-master-clone")
+        is_other_on_standby = kind == "ban" and not resource and member != node
+        return kind != "fragile" and not is_other_on_standby
+
+    return [each["text"] for each in obstacles if counts(**each)]

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads what the hosts of a cluster have found, and their variables."""
+"""Reads the variables of the hosts of a cluster."""
 
 from __future__ import annotations
 
@@ -14,11 +14,6 @@ import typing as t
 from ansible.module_utils.common.validation import check_type_dict
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
-
-
-def found_lines(variables: t.Mapping[str, t.Any]) -> list[list[str]]:
-    """The words of each line that tasks/preflight.yml of the role cluster has printed on a host."""
-    return [line.split() for line in variables.get("__sso_found", {}).get("stdout_lines", ())]
 
 
 def fence_device(variables: t.Mapping[str, t.Any]) -> tuple[str, dict[str, t.Any]]:
@@ -31,12 +26,8 @@ def link_address(*, name: str, hostvars: HostVars) -> str:
     return str(hostvars[name].get("sso_cluster_link_address") or hostvars[name].get("ansible_host", name))
 
 
-def list_nodes(*, members: t.Sequence[str], hostvars: HostVars) -> list[dict[str, t.Any]]:
-    """The `name`, `id` and `address` of each member. An id must not change, so one that `is_known` keeps it, and new ones get the next ids."""
-    known = {words[1]: int(words[2]) for name in members for words in found_lines(hostvars[name]) if words[0] == "node"}
-    new = [name for name in members if name not in known]
-    ids = known | {name: number for number, name in enumerate(new, max(known.values(), default=0) + 1)}
-    return [{"name": name, "id": ids[name], "address": link_address(name=name, hostvars=hostvars), "is_known": name in known} for name in members]
+def link_addresses(*, names: t.Sequence[str], hostvars: HostVars) -> list[str]:
+    return [link_address(name=name, hostvars=hostvars) for name in names]
 
 
 def online_nodes(status: str) -> list[str]:

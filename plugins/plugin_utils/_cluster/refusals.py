@@ -18,7 +18,9 @@ import re
 import textwrap
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, found_lines, online_nodes
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import read_setting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, online_nodes
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import Fields, Host, read_hosts
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_errors
 
 OTHERS_RUN_IT = "or, if others run the database cluster, set sso_database_engine to external and sso_cluster_database_resource"
@@ -30,11 +32,14 @@ MAX_TOKEN = 30000
 
 @dataclasses.dataclass(frozen=True)
 class Cluster:
-    """`reached` are the hosts of the run. `token` is in milliseconds, and `clock_tolerance` in seconds. `config` is the path of corosync.conf."""
+    """`reached` are the hosts of the run, and `results` those of the module _cluster_info. `token` is in milliseconds, and `clock_tolerance`
+    in seconds. `config` is the path of corosync.conf.
+    """
 
     members: t.Sequence[str]
     quorum_devices: t.Sequence[str]
     reached: t.Sequence[str]
+    results: t.Sequence[Fields]
     hostvars: HostVars
     name: str
     token: int
@@ -46,13 +51,13 @@ class Cluster:
 
 def preflight_errors(cluster: Cluster) -> list[str]:
     """Before anything is changed."""
-    found = {name: {words[0]: " ".join(words[1:]) for words in found_lines(cluster.hostvars[name])} for name in cluster.members if name in cluster.reached}
+    found = {name: host for name, host in read_hosts(cluster.results).items() if name in cluster.members}
     devices = {name: fence_device(cluster.hostvars[name]) for name in found}
     errors = [*_group_errors(cluster), *_setting_errors(cluster)]
     for name, (agent, parameters) in devices.items():
         errors += [*_other_cluster_errors(cluster, name, found[name]), *_missing_device_errors(name, agent, parameters)]
     errors += fence_errors({name: device for name, device in devices.items() if device[1]})
-    return [*errors, *_clock_errors({name: int(each["clock"]) for name, each in found.items()}, cluster.clock_tolerance)]
+    return [*errors, *_clock_errors({name: each.clock for name, each in found.items()}, cluster.clock_tolerance)]
 
 
 def _group_errors(cluster: Cluster) -> t.Iterator[str]:
@@ -92,18 +97,19 @@ def _setting_errors(cluster: Cluster) -> t.Iterator[str]:
         yield f"sso_cluster_properties sets stonith-enabled to {fences}: remove it there. A member that is lost must be powered off before another takes over"
 
 
-def _other_cluster_errors(cluster: Cluster, name: str, found: t.Mapping[str, str]) -> t.Iterator[str]:
-    if found["config"] == "other":
+def _other_cluster_errors(cluster: Cluster, name: str, found: Host) -> t.Iterator[str]:
+    old_name = read_setting(found.config, "cluster_name")
+    if found.author == "other":
         yield (
             f"{name} has a {cluster.config} that this role did not write: if it is no longer needed, stop Pacemaker and Corosync there and"
             f" remove it, {OTHERS_RUN_IT}"
         )
-    elif found["config"] == "ours" and found["name"] != cluster.name:
+    elif found.author == "ours" and old_name != cluster.name:
         yield (
-            f"{name} is a member of the cluster {found['name']}, and sso_cluster_name is {cluster.name}: a cluster cannot change its name;"
-            f" set sso_cluster_name to {found['name']}"
+            f"{name} is a member of the cluster {old_name}, and sso_cluster_name is {cluster.name}: a cluster cannot change its name;"
+            f" set sso_cluster_name to {old_name}"
         )
-    elif found["config"] != "ours" and "resources" in found:
+    elif found.author != "ours" and found.has_resources:
         yield f"{name} has resources of another cluster in /var/lib/pacemaker/cib: if they are no longer needed, remove that directory's files, {OTHERS_RUN_IT}"
 
 

@@ -21,6 +21,7 @@ def _read_states(members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.Se
 def plan_data(*, members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.Any]:
     """
     is_formed       whether Pacemaker runs the database already
+    newcomers       the members that have joined such a cluster, and still need their copy
     with_databases  the members whose data would be lost if they got a copy
     origin          the member that the others copy: one with databases, else one with the login for replication. Never a standby
     lowered         the primary, if it waits for lower settings, or "". It must restart first and keep its role, because a standby does not
@@ -28,12 +29,27 @@ def plan_data(*, members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.An
     """
     states = _read_states(members, hostvars)
     origins = [name for name in members if "standby" not in states[name]]
+    is_formed = any(hostvars[name]["__sso_in_cib"].get("rc") == 0 for name in members)
+    banned = [name for name in members if "<rsc_location" in hostvars[name]["__sso_in_cib"].get("stdout", "")]
     return {
-        "is_formed": any(hostvars[name]["__sso_in_cib"].get("rc") == 0 for name in members),
+        "is_formed": is_formed,
+        "newcomers": [name for name in members if is_formed and (name in banned or "unmarked" in states[name])],
         "with_databases": [name for name in origins if "databases" in states[name]],
         "origin": min(origins, key=lambda name: ("databases" not in states[name], "replicator" not in states[name]), default=members[0]),
         "lowered": next((name for name in members if {"primary", "restart", "lowered"} <= set(states[name])), ""),
     }
+
+
+def copy_errors(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:
+    """After PostgreSQL was installed. Pacemaker starts all copies with the same paths."""
+    states, directories = _read_states(members, hostvars), {name: hostvars[name]["__sso_database_state"]["cluster"]["data_directory"] for name in members}
+    if len(set(directories.values())) > 1:
+        return [f"all members need the same version of PostgreSQL and the same directory, but {', '.join(map(' has '.join, directories.items()))}"]
+    return [
+        f"PostgreSQL on {name} has data of its own, which a copy of the primary would replace. If nobody needs it, delete it (pg_dropcluster, pg_createcluster)"
+        for name in plan_data(members=members, hostvars=hostvars)["newcomers"]
+        if {"unmarked", "databases"} <= set(states[name])
+    ]
 
 
 def order_restarts(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:

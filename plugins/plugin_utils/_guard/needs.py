@@ -122,6 +122,11 @@ def _managed_database(run: Run) -> list[str]:
     return DATABASE(run) if run.value("sso_database_engine") in (None, "postgresql") else []
 
 
+def _own_cluster(run: Run) -> list[str]:
+    is_foreign = (run.value("sso_topology"), run.value("sso_database_engine")) == ("database_cluster", "external")
+    return ["others manage this cluster, because sso_database_engine is external: ask them to bring its quorum back"] if is_foreign else []
+
+
 def _backup_for_dump(run: Run) -> list[str]:
     need = _variable("sso_recover_secret", "name the backup of the master secret, with -e sso_recover_secret=FILE", unless=["sso_recover_snapshot"])
     return need(run) if run.is_set("sso_recover_dump") else []
@@ -163,6 +168,12 @@ NEEDS: dict[str, list[Need]] = {
     ],
     "issue_certificate": [SERVER, _variable("sso_program", "give the program a DNS name, as in -e sso_program=billing.example.com")],
     "promote_master": [SERVER, _named_server("sso_new_master", _possible_masters)],
+    "rebuild_cluster": [
+        _group("sso_cluster"),
+        _managed_database,
+        _own_cluster,
+        _variable("sso_lost_members", "name the members that are off for good, with -e sso_lost_members=HOST,HOST"),
+    ],
     "recover": [
         SERVER,
         DATABASE,

@@ -42,6 +42,7 @@ class EnvironmentPreflight:
     backup_dir: str = ""
     may_be_new: bool = False
     restores_database: bool = False
+    lost: t.Sequence[str] = ()
 
     def hosts(self, group: str) -> list[str]:
         return list(self.groups.get(group, ()))
@@ -164,7 +165,7 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
             f"the server on host {name} is {server}: call it that in the inventory, where ansible_host has its address; to give it another name, "
             "remove it and add it (docs/operations/servers.md)"
         )
-    unknown = [name for name in env.enrolled if name not in env.hosts("sso_servers") and name not in renamed]
+    unknown = [name for name in env.enrolled if name not in (*env.hosts("sso_servers"), *renamed, *env.lost)]
     if unknown and (env.engine == "postgresql" or set(unknown) & set(env.hosts("sso_clients"))):
         yield (
             f"{_names_with_is_or_are(unknown)} enrolled in this environment and not in group sso_servers, so the inventory is partial or out of date. "
@@ -187,7 +188,11 @@ def _silent_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
 def _host_reachability_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     members = [name for name in (*env.hosts("sso_cluster"), *env.hosts("sso_quorum_device")) if name in env.unreachable]
     if members:
-        yield f"{_names_with_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
+        yield (
+            f"{_names_with_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first."
+            " If a member is gone for good, run remove_server.yml (docs/runbooks/cluster-replace-member.md). If most are, replace them in the"
+            " inventory, and run rebuild_cluster.yml (docs/runbooks/cluster-no-quorum.md)"
+        )
     else:
         yield from _silent_database_errors(env)
     if env.topology == STANDBY_TOPOLOGY and env.first_master in env.unreachable and env.is_new:

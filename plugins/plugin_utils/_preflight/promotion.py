@@ -16,6 +16,7 @@ import dataclasses
 import re
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.master import move_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import is_forbidden_as_master, may_become_master
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
@@ -47,6 +48,7 @@ class PromotionPreflight:
     expected_epoch: str | int | None = None
     hostvars: t.Mapping[str, t.Mapping[str, t.Any]] = dataclasses.field(default_factory=dict)
     is_left_out: bool = False
+    obstacles: t.Sequence[t.Mapping[str, str]] = ()
 
     @property
     def environment(self) -> t.Mapping[str, t.Any]:
@@ -159,6 +161,7 @@ def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
         yield f"{host} is not fit to be the master: {'; '.join(promotion.server['unfit'])}"
     if promotion.server and not _is_online_with_quorum(promotion.cluster):
         yield f"{host} is not online in a cluster with quorum, so the cluster cannot move the master there: see crm_mon --one-shot on it"
+    yield from move_errors(obstacles=promotion.obstacles, node=promotion.cluster.strip().rpartition("\n")[2], gets_secret=promotion.needs_restore)
 
 
 def _is_online_with_quorum(output: str) -> bool:
@@ -168,7 +171,7 @@ def _is_online_with_quorum(output: str) -> bool:
 
 def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     database = promotion.look["database"]
-    if not database["reachable"]:
+    if not database["reachable"] and not any(each["kind"] == "quorum" for each in promotion.obstacles):
         yield (
             f"the SSO database cannot be reached from {promotion.host}: {database.get('detail') or 'no detail'}. Bring it back. If it is lost,"
             f" {RESTORE}, which also makes a server the master"

@@ -54,8 +54,11 @@ def environment_summary(
     }
 
 
-def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any = "", is_gone: bool = False) -> list[str]:
-    """Every reason against removing this server. `rotate` is what the operator has said about the master secret."""
+def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any = "", is_gone: bool = False, leaving: ServerInfo | None = None) -> list[str]:
+    """Every reason against removing this server. plugins/filter/removal_errors.yml describes the arguments."""
+    if leaving and leaving["errors"]:
+        return list(leaving["errors"])  # the other reasons may follow from these
+    steps = leaving["steps"] if leaving else []
     summary = environment_summary(looks, removed=host)
     enrolled = ", ".join(summary["enrolled"])
     errors = []
@@ -70,14 +73,14 @@ def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any 
         errors.append("no other server answers and reaches the SSO database, which must record the removal: bring one back first")
     if not host:
         return errors
-    if host not in [*groups.get("sso_servers", ()), *summary["enrolled"]]:
+    if host not in [*groups.get("sso_servers", ()), *summary["enrolled"]] and not steps:
         errors.append(f"{host} is neither enrolled nor in group sso_servers: correct the name; enrolled are {enrolled}")
-    if host == summary["environment"].get("master"):
+    if host == summary["environment"].get("master") and not any("sso-master-clone" in step["moved"] for step in steps):
         errors.append(f"{host} is the master: make another server the master first (promote_master.yml -e sso_new_master=HOST)")
-    if host in groups.get("sso_cluster", ()):
+    if host in groups.get("sso_cluster", ()) and not leaving:
         errors.append(
-            f"{host} is a member of the cluster, which may make it the master at any moment: take it off the cluster first"
-            f" (crm_node --force --remove {host} on another member, with the host off), then out of group sso_cluster"
+            f"{host} is a member of the cluster, which others manage and which may make it the master at any moment: ask them to take it off"
+            " the cluster, then move it from group sso_cluster to sso_servers"
         )
     if looks.get(host, {}).get("unreachable") and not is_gone:
         errors.append(

@@ -15,9 +15,7 @@
   when: _sso_keys | unique == ['']
   vars: &keys
     # If some members already belong to this cluster, their key is used, even if new members have a different key.
-    _sso_belonging: >-
-      {{ '_cluster.members.list_nodes' | holdfast.sso._decide(members=_sso_members, hostvars=hostvars)
-         | selectattr('is_known') | map(attribute='name') | list }}
+    _sso_belonging: "{{ _sso_member_plan.key_holders }}"
     _sso_keys: "{{ (_sso_belonging + _sso_members) | unique | map('extract', hostvars, '__sso_key') | map(attribute='stat.checksum', default='') | list }}"
     _sso_key_holder: >-
       {{ dict((_sso_belonging + _sso_members) | unique | zip(_sso_keys)) | dict2items(key_name='name', value_name='sum')

@@ -1,7 +1,7 @@
 ---
 # Debian's packages start a cluster of one member. Preflight has checked that it has no resources.
 - name: Stop the cluster of one member that Debian's packages start
-  when: "'config ours' not in __sso_found.stdout_lines"
+  when: inventory_hostname not in _sso_member_plan.key_holders
   block:
     - name: Stop it
       ansible.builtin.systemd_service:
@@ -21,15 +21,39 @@
     state: directory
     mode: "0755"
 
-- name: Make Corosync record the configuration that it was started with
+- name: Install the program that keeps a removed server out of the cluster
+  ansible.builtin.copy:
+    src: sso-cluster-guard
+    dest: "{{ _sso_cluster_guard | dirname }}/"
+    mode: "0755"
+    directory_mode: "0755"
+
+- name: Install its unit
+  ansible.builtin.copy:
+    src: sso-cluster-guard.service
+    dest: /etc/systemd/system/
+    mode: "0644"
+
+- name: Make Corosync ask that program, and record the configuration that it was started with
   ansible.builtin.copy:
     content: |
       # Managed by Ansible. Stores the checksum of corosync.conf at each start, so that the role can see whether Corosync uses the present
       # file.
+      [Unit]
+      After=ssod.service
+      Wants=sso-cluster-guard.service
       [Service]
+      ExecStartPre=+{{ _sso_cluster_guard }}
       ExecStartPre=+/bin/sh -c '{{ _sso_corosync_fingerprint }} >{{ _sso_corosync_stamp }}'
     dest: /etc/systemd/system/corosync.service.d/holdfast.conf
     mode: "0644"
+
+- name: Change the members, one at a time
+  ansible.builtin.include_tasks: "members/{{ _sso_member_step.action }}.yml"
+  loop: "{{ _sso_member_plan.steps }}"
+  loop_control:
+    loop_var: _sso_member_step
+    label: "{{ _sso_member_step.text }}"
 
 - name: Configure Corosync
   ansible.builtin.template:

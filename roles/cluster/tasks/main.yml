@@ -4,12 +4,16 @@
 # The names below say what this role refuses, and plugins/plugin_utils/_cluster/refusals.py has the details.
 - name: Refuse a distribution, groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
   ansible.builtin.import_tasks: preflight.yml
+  when: not _sso_is_planned | default(false)
 
 - name: Install Corosync, Pacemaker and the fence agents, and refuse an agent that no package has
   ansible.builtin.import_tasks: install.yml
+  any_errors_fatal: true
 
 - name: Form the cluster
-  when: _sso_absent_programs | length == 0  # check mode has installed nothing on a clean host
+  # Check mode has installed nothing on a clean host, and has changed no member.
+  when: _sso_absent_programs | length == 0 and not (ansible_check_mode and _sso_member_plan.steps)
+  any_errors_fatal: true
   block:
     - name: Refuse a member whose fence device does not answer
       ansible.builtin.import_tasks: fence_devices.yml

@@ -7,6 +7,7 @@
     done
     [ "$({{ _sso_corosync_fingerprint }})" = "$(cat {{ _sso_corosync_stamp }} 2>/dev/null)" ] || echo outdated
     [ ! {{ _sso_qdevice_database }}/cert9.db -nt /run/corosync-qdevice/corosync-qdevice.pid ] || echo renewed
+    systemctl is-active --quiet sso-cluster-guard.service || echo unguarded
   register: __sso_running
   check_mode: false
   changed_when: false
@@ -18,6 +19,13 @@
     enabled: true
     daemon_reload: true
   when: "'stopped corosync' in __sso_running.stdout_lines"
+
+- name: Watch whether this server is removed while it is cut off
+  ansible.builtin.systemd_service:
+    name: sso-cluster-guard.service
+    state: started
+    daemon_reload: true
+  when: "'unguarded' in __sso_running.stdout_lines and not ansible_check_mode"
 
 # Do this before Corosync drops the device from its configuration. Otherwise the client would end with an error.
 - name: Stop this member's client if there is no quorum device any more
@@ -67,7 +75,7 @@
   failed_when: false  # the next task reports what is missing
   vars: &formed
     _sso_faults: "{{ '_cluster.refusals.membership_errors' | holdfast.sso._decide(name=inventory_hostname, members=_sso_members, status=__sso_formed.stdout) }}"
-  when: not (ansible_check_mode and __sso_running.stdout != '')
+  when: not (ansible_check_mode and __sso_running.stdout not in ['', 'unguarded'])
 
 - name: Refuse a cluster that is not complete
   holdfast.sso.refuse:

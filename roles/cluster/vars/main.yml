@@ -3,7 +3,7 @@ _sso_members: "{{ groups['sso_cluster'] | default([]) | sort }}"
 _sso_quorum_devices: "{{ groups['sso_quorum_device'] | default([]) }}"
 _sso_has_quorum_device: "{{ _sso_quorum_devices | length > 0 }}"
 _sso_corosync_config: /etc/corosync/corosync.conf
-# The line that marks our corosync.conf. It is the second one in the file.
+# The line that marks our corosync.conf. The module _cluster_info looks for it.
 _sso_corosync_marker: "# A cluster of holdfast.sso."
 _sso_authkey: /etc/corosync/authkey
 # The checksum of the configuration that Corosync was started with, or has last reloaded.
@@ -36,3 +36,11 @@ _sso_properties:
   # that, and sleeps for one second, once or twice (do_pe_invoke_callback). With the delay, the vote of the quorum device also arrives
   # before Pacemaker decides.
   transition-delay: 200ms
+
+_sso_survey: "{{ __sso_listed_members.results + __sso_unlisted_members.results }}"
+_sso_cluster_errors: >-
+  {{ '_cluster.refusals.preflight_errors' | holdfast.sso._decide(
+       members=_sso_members, quorum_devices=_sso_quorum_devices, reached=ansible_play_hosts, results=_sso_survey, hostvars=hostvars,
+       name=sso_cluster_name | string, token=sso_cluster_token | int, token_retransmits=_sso_token_retransmits,
+       properties=sso_cluster_properties | holdfast.sso.as_dict, clock_tolerance=sso_cluster_clock_tolerance | int, config=_sso_corosync_config) }}
+_sso_cluster_guard: /usr/local/lib/holdfast/sso-cluster-guard

@@ -9,9 +9,7 @@
   delegate_to: "{{ inventory_hostname }}"
 
 - name: Remove the resource agent
-  ansible.builtin.file:
-    path: "{{ _sso_agent_directory }}/sso-master"
-    state: absent
+  ansible.builtin.import_tasks: remove_agent.yml
 
 - name: Show the next steps
   ansible.builtin.debug:

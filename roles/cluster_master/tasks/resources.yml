@@ -8,6 +8,12 @@
   run_once: true
   delegate_to: "{{ inventory_hostname }}"
 
+- name: Make Pacemaker retry a member that had no agent
+  ansible.builtin.command:
+    argv: [crm_resource, --refresh, --resource, sso-master, --node, "{{ __sso_cluster.stdout_lines[-1] }}"]
+  changed_when: true
+  when: inventory_hostname in _sso_master_cluster.given_up
+
 - name: Wait until the cluster has made one of its members the master
   holdfast.sso.server_info:
     caller: "{{ sso_operator }}"

@@ -14,14 +14,6 @@
     validate: "{{ _sso_database_binaries }}/postgres -C recovery_target_timeline -D {{ _sso_cluster.data_directory }} -c config_file=%s"
   notify: Check and reload PostgreSQL
 
-# In a cluster of two, one member may continue alone. In a larger cluster, no member may.
-- name: Wait for another member at each write again, if this was a cluster of two
-  ansible.builtin.file:
-    path: "{{ _sso_database_configuration }}/conf.d/sso-database-alone.conf"
-    state: absent
-  when: _sso_database_members | length > 2
-  notify: Check and reload PostgreSQL
-
 - name: Name the members that may replicate
   ansible.builtin.blockinfile:
     path: "{{ _sso_database_configuration }}/pg_ident.conf"
@@ -77,8 +69,17 @@
     _sso_tool_settings:
       name: "{{ inventory_hostname }}"
       members: "{{ _sso_member_addresses }}"
+      size: "{{ _sso_database_members | length }}"
       port: "{{ sso_database_port | int }}"
       login: "{{ _sso_database_login }}"
       binaries: "{{ _sso_database_binaries }}"
       configuration: "{{ _sso_database_configuration }}"
       data: "{{ _sso_database_data }}"
+
+# In a cluster of two, one member may continue alone. In a larger cluster, no member may. The tools must know the new size first.
+- name: Wait for another member at each write again, if this was a cluster of two
+  ansible.builtin.file:
+    path: "{{ _sso_database_configuration }}/conf.d/sso-database-alone.conf"
+    state: absent
+  when: _sso_database_members | length > 2
+  notify: Check and reload PostgreSQL

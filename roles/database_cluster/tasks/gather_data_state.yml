@@ -3,9 +3,11 @@
   ansible.builtin.shell: |
     cd {{ _sso_database_data }} || exit 0
     [ ! -e standby.signal ] || echo standby
-    find base -mindepth 1 -maxdepth 1 ! -name 1 ! -name 4 ! -name 5 ! -name pgsql_tmp -printf 'databases\n' -quit
+    [ -e sso-database-cluster ] || echo unmarked
+    # PostgreSQL gives numbers from 16384 on to the databases, tables and tablespaces that initdb has not made.
+    find base pg_tblspc -maxdepth 2 -printf '%f\n' | awk '/^[0-9]+$/ && $0 >= 16384 { print "databases"; exit }'
     {{ _sso_database_binaries }}/pg_ctl status -D . >/dev/null && echo runs
-    {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ _sso_cluster.port }} -d postgres --command \
+    timeout 30 {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ _sso_cluster.port }} -d postgres --command \
       "SELECT CASE WHEN pg_is_in_recovery() THEN 'follows' ELSE 'primary' END
        UNION ALL SELECT 'replicator' FROM pg_roles WHERE rolname = '{{ _sso_database_replicator }}'
        UNION ALL SELECT 'restart' FROM pg_settings WHERE pending_restart

@@ -4,10 +4,14 @@
     _sso_member_address: "{{ sso_database_member_address }}"
     _sso_database_is_member: true
 
-- name: Check whether Pacemaker runs the database, and whether a restart of this member was interrupted
+- name: Check whether Pacemaker runs the database, and whether this member is new or its restart was interrupted
   ansible.builtin.command:
-    argv: [cibadmin, --query, --xpath,
-           "//primitive[@id='sso-database']|//node_state[@uname='{{ inventory_hostname }}']//nvpair[@name='{{ _sso_restart_mark }}']"]
+    argv: [cibadmin, --query, --xpath, "{{ _sso_paths | join('|') }}"]
+  vars:
+    _sso_paths:
+      - //primitive[@id='sso-database']
+      - //rsc_location[@id='sso-database-clone-on-{{ inventory_hostname }}'][@score='-INFINITY']
+      - //node_state[@uname='{{ inventory_hostname }}']//nvpair[@name='{{ _sso_restart_mark }}']
   register: __sso_in_cib
   check_mode: false
   changed_when: false

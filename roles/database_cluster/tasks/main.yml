@@ -26,6 +26,12 @@
     - name: Check which data is here
       ansible.builtin.import_tasks: gather_data_state.yml
 
+    - name: Refuse a member that cannot take a copy
+      holdfast.sso.refuse:
+        reasons: "{{ '_database.members.copy_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars) }}"
+      run_once: true
+      when: not ansible_check_mode
+
     - name: Give PostgreSQL a certificate that is also valid for the floating address
       ansible.builtin.include_role:
         name: holdfast.sso.database

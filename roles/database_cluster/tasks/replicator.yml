@@ -8,6 +8,7 @@
   become: true
   become_user: postgres
   vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+  timeout: 120  # a write waits for the standbys
   register: __sso_replicator
   check_mode: false
   # The output lists what was changed, or in check mode, what would be.

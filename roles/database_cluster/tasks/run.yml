@@ -10,6 +10,10 @@
 - name: Apply the settings if PostgreSQL runs
   ansible.builtin.meta: flush_handlers
 
+- name: Give the new members a copy
+  ansible.builtin.include_tasks: join.yml
+  when: inventory_hostname in _sso_data.newcomers and not ansible_check_mode
+
 - name: Clean up after an interrupted run
   ansible.builtin.include_tasks: end_maintenance.yml
   when: _sso_restart_mark in __sso_in_cib.stdout | default('') and not ansible_check_mode
@@ -48,7 +52,7 @@
 
     - name: Wait until this member is the primary or follows it
       ansible.builtin.shell: |
-        {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ sso_database_port | int }} -d postgres --command "{{ _sso_database_part }}"
+        timeout 10 {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ sso_database_port | int }} -d postgres -c "{{ _sso_database_part }}"
       become: true
       become_user: postgres
       vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}

@@ -6,3 +6,5 @@
   ansible.builtin.include_role:
     name: holdfast.sso.database
     tasks_from: sso_database
+    apply:
+      timeout: 300  # a write waits for the standbys

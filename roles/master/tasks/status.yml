@@ -2,9 +2,23 @@
 - name: Ask the servers for their state
   ansible.builtin.import_tasks: ask_one_server.yml
 
+- name: Ask the members whether the cluster could fail over
+  holdfast.sso._cluster_info:
+    may_be_down: true
+  become: true
+  delegate_to: "{{ item }}"
+  loop: "{{ groups['sso_cluster'] | default([]) if _sso_is_cluster and _sso_shows_cluster | default(true) else [] }}"
+  loop_control:
+    break_when: __sso_cluster_status.member.resources is defined and __sso_cluster_status.member.is_quorate and __sso_cluster_status.member.has_resources
+  run_once: true
+  timeout: 60
+  failed_when: false  # the next task reports it
+  register: __sso_cluster_status
+
 - name: Show the state of the servers
   ansible.builtin.debug:
     msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
   vars:
+    _sso_obstacles: "{{ '_cluster.survey.choose_obstacles' | holdfast.sso._decide(results=__sso_cluster_status.results) }}"
     _sso_table: "{{ lookup('ansible.builtin.template', 'status.txt.j2') }}"
   run_once: true

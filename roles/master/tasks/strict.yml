@@ -19,6 +19,12 @@
   register: __sso_rotation_health
   when: __sso_health.server.mastership | default('') == 'active'
 
+- name: Ask every member whether the cluster could fail over
+  holdfast.sso._cluster_info:
+  become: true
+  register: __sso_cluster_health
+  when: "'sso_cluster' in group_names and __sso_health.server is defined"
+
 - name: Fail if something needs attention
   holdfast.sso.refuse:
     heading: the environment needs attention, and sso_strict is set

@@ -3,14 +3,27 @@
 - name: Ask every server for its state
   ansible.builtin.import_tasks: state/ask_servers.yml
 
+- name: Plan how the server leaves the cluster, unless others manage that
+  ansible.builtin.include_role:
+    name: holdfast.sso.cluster
+    tasks_from: members/plan_removal
+  when: sso_topology == 'cluster' or (sso_topology == 'database_cluster' and sso_database_engine != 'external')
+
 - name: Refuse a removal that cannot work
   holdfast.sso.refuse:
     heading: the removal was refused, and nothing was changed
     reasons: >-
       {{ sso_removed_server | default('', true) | holdfast.sso.removal_errors(
-           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool)
+           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool,
+           leaving=_sso_leaving | default(none))
          + groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}
   run_once: true
+
+- name: Take the server out of the cluster
+  ansible.builtin.include_role:
+    name: holdfast.sso.cluster
+    tasks_from: members/remove
+  when: _sso_leaving is defined and (_sso_leaving.steps is truthy or _sso_leaving.is_member)
 
 - name: Remove the server, and revoke its certificates
   holdfast.sso.server:
@@ -21,6 +34,8 @@
   delegate_to: "{{ _sso_summary.asked }}"
   run_once: true
   register: __sso_removed
+  # In check mode, the master has not moved.
+  when: not (ansible_check_mode and sso_removed_server == _sso_summary.environment.master)
 
 - name: Wait until every server that answers refuses these certificates
   holdfast.sso.server_info:
@@ -45,5 +60,5 @@
   vars:
     _sso_revoked_certificates: "{{ __sso_removed.server.revoked }}"
   when:
-    - __sso_removed.server.revoked | length > 0
+    - __sso_removed.server.revoked | default([]) | length > 0
     - sso_database_engine == 'postgresql'

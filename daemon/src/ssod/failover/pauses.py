@@ -40,6 +40,10 @@ class TakeoverService(ServiceBase):
             return None
         return standbys
 
+    @property
+    def is_cluster(self) -> bool:
+        return self._node.settings.mandate.managed_by == "cluster"
+
     async def eligible_standby_names(self) -> frozenset[str]:
         """The names of the servers that could become the master now. Empty if the database cannot be reached."""
         return frozenset(each.name for each in await self.candidates_for_status() or () if each.fit)
@@ -47,7 +51,7 @@ class TakeoverService(ServiceBase):
     async def _read_candidates(self) -> tuple[TakeoverState, list[Candidate]]:
         state = await self._executor(self._repository.read_state, self._node.state.epoch, self._node.state.master)
         servers, reports = await self._executor(self._repository.read_servers), await self._executor(self._repository.read_reports)
-        return state, list_master_candidates(state, servers, reports)
+        return state, list_master_candidates(state, servers, reports, is_cluster=self.is_cluster)
 
     async def _refresh_state(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""

@@ -23,7 +23,8 @@ class TakeoverRoutes(RouteGroup):
         return schemas.Candidates(
             master=state.master,
             epoch=state.epoch,
-            prevented=global_takeover_blockers(state),
+            managed_by="cluster" if self._pauses.is_cluster else "operator",
+            prevented=[] if self._pauses.is_cluster else global_takeover_blockers(state),
             candidates=[candidate_answer(each) for each in candidates],
         )
 

@@ -59,6 +59,7 @@ class Candidate(ApiAnswer, frozen=True, kw_only=True):
 class Candidates(ApiAnswer, frozen=True, kw_only=True):
     master: str | None = None
     epoch: int
+    managed_by: MastershipManagedBy = "operator"
     prevented: list[str] = []
     candidates: list[Candidate]
 

@@ -12,7 +12,7 @@
     chdir: /
   vars:
     # Release 0.2.0 lacks the option. The playbook upgrades such a master, and then repairs again.
-    _sso_options: "{{ [] if __sso_repairing.server.version is match('0[.]2[.]') else ['--newer-rows', _sso_restore.newer_rows] }}"
+    _sso_options: "{{ [] if __sso_repairing.server.version is match('0[.]2[.]') else ['--newer-rows', _sso_restore.newer_rows | default('restore')] }}"
   delegate_to: "{{ _sso_restored_master }}"
   run_once: true
   register: __sso_written_back

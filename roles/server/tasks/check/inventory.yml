@@ -25,7 +25,7 @@
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
            silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),
-           may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database,
+           may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database, lost=_sso_lost_members | default([]),
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
            managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}
   run_once: true

@@ -1,6 +1,6 @@
 """`ssoctl check-health`: one line and an exit code for Nagios, Icinga and similar monitoring systems."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Annotated, NamedTuple
@@ -12,6 +12,7 @@ from ssod.cli.common.errors import CliError, SsodUnreachable, UnexpectedResponse
 from ssod.cli.common.output import abbreviate_list, echo
 from ssod.cli.common.session import get_session
 from ssod.cli.fast.nagios import sanitize_nagios_output
+from ssod.cli.server.cluster import Obstacle, lacks_quorum, read_cluster_obstacles
 from ssod.cli.server.status_tables import (
     has_no_takeover_candidate,
     is_server_silent,
@@ -49,7 +50,7 @@ def check_health(
 ) -> None:
     """Report the health in one line, for Nagios or Icinga.
 
-    It covers this server, and the others as far as this server sees them.
+    It covers this server, and the others as far as this server sees them. On a member, it also covers the cluster.
 
     Exit code 0: OK; 1: WARNING; 2: CRITICAL; 3: UNKNOWN.
     """
@@ -61,19 +62,25 @@ def check_health(
         health = Health.CRITICAL if is_down else Health.UNKNOWN
         echo(f"SSO {health.name} - {sanitize_nagios_output(error.message)}")
         raise typer.Exit(health) from None
-    problems = sorted(find_health_problems(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
+    obstacles = read_cluster_obstacles(get_session(context), status.server)
+    findings = find_health_problems(status, certificate_days, datetime.now(UTC), obstacles)
+    problems = sorted(findings, key=lambda finding: -finding.health)
     worst = problems[0].health if problems else Health.OK
     text = "; ".join(finding.text for finding in problems) or status.server.sentence
     echo(f"SSO {worst.name} - {sanitize_nagios_output(text)} | {nagios_performance_data(status, certificate_days)}")
     raise typer.Exit(worst)
 
 
-def find_health_problems(status: Status, certificate_days: int, now: datetime) -> Iterator[HealthFinding]:
+def find_health_problems(
+    status: Status, certificate_days: int, now: datetime, obstacles: Sequence[Obstacle] = ()
+) -> Iterator[HealthFinding]:
+    yield from (HealthFinding(Health.CRITICAL if each.kind == "quorum" else Health.WARNING, each.text) for each in obstacles)
     yield from _local_server_findings(status)
     yield from _rights_findings(status)
     yield from _certificate_health_findings(status.server, certificate_days)
     if not status.database.reachable:
         yield HealthFinding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
+    if not status.database.reachable and not lacks_quorum(obstacles):
         yield HealthFinding(Health.WARNING, f"if it is lost, {describe_way_back(status.database)}")
     yield from (HealthFinding(Health.WARNING, each) for each in describe_copy_concerns(status))
     if status.environment is None:

@@ -10,6 +10,7 @@ from ssod.cli.common.exit_codes import ExitCode
 from ssod.cli.common.options import AsJson
 from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
+from ssod.cli.server.cluster import Obstacle, read_cluster_obstacles
 from ssod.cli.server.status_tables import servers_table, stale_reports_warning, status_table
 from ssod.schemas.status import SelfTest, Status
 
@@ -23,17 +24,17 @@ def status(context: typer.Context, as_json: AsJson = False) -> None:
     if as_json:
         print_indented_json(response.raw)
     else:
-        _print_status(response.document)
+        _print_status(response.document, read_cluster_obstacles(get_session(context), response.document.server))
     if response.document.server.state != "attached":
         raise typer.Exit(ExitCode.TEMPORARY)
 
 
-def _print_status(status: Status) -> None:
+def _print_status(status: Status, obstacles: list[Obstacle]) -> None:
     echo(status.server.sentence)
     if status.server.next is not None:
         echo(f"next: {status.server.next}")
     echo("")
-    print_table(status_table(status))
+    print_table(status_table(status, obstacles))
     if status.servers is not None:
         echo("")
         if outdated := stale_reports_warning(status, datetime.now(UTC)):

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
+from ssod.cli.server.cluster import Obstacle, lacks_quorum
 from ssod.core.backups import is_backup_file_lost
 from ssod.core.ha import staleness
 from ssod.schemas.local_copy import describe_copy_warnings
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 
-def status_table(status: Status) -> Table:
+def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     server = status.server
     environment = status.environment
     database = status.database
@@ -38,7 +39,8 @@ def status_table(status: Status) -> Table:
         ("certificate until", _format_certificate_expiry(server)),
         ("database", ", ".join(part for part in (database.kind, reachability, database.detail) if part)),
     ]
-    if not database.reachable:
+    rows += [("CLUSTER WARNING", each.text) for each in obstacles]
+    if not database.reachable and not lacks_quorum(obstacles):
         rows.append(("if it is lost", describe_way_back(database)))
     rows += _local_copy_status_rows(status)
     rows += [("SORT ORDER CHANGED", database.collation_problem)] if database.collation_problem else []

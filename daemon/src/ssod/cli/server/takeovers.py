@@ -31,6 +31,11 @@ def candidates(context: typer.Context, as_json: AsJson = False) -> None:
     if not result.candidates:
         echo("no other server may become the master")
         return
+    if result.managed_by == "cluster":
+        rows = [[each.name, format_yes_no(each.fit), "; ".join(each.reasons)] for each in result.candidates]
+        print_table(build_table(["server", "could be master", "why not"], rows))
+        echo("\nthe cluster chooses the next master: `ssoctl check-health` on a member says whether it can")
+        return
     rows = [
         [each.name, format_yes_no(each.fit), f"after {each.after:g} s" if each.after is not None else "no", "; ".join(each.reasons)]
         for each in result.candidates

@@ -26,7 +26,7 @@ class Candidate(NamedTuple):
 
 
 def list_master_candidates(
-    situation: TakeoverState, servers: Iterable[LastServerReport], reports: Iterable[StandbyReport]
+    situation: TakeoverState, servers: Iterable[LastServerReport], reports: Iterable[StandbyReport], *, is_cluster: bool = False
 ) -> list[Candidate]:
     """All servers that may become the master, except the present one, in the order in which they would take over."""
     recent = {each.server: each for each in reports if situation.now - each.at <= REPORT_STALE_AFTER_SECONDS}
@@ -47,5 +47,5 @@ def list_master_candidates(
             # Show how long the server waits if the master vanishes. It takes over sooner if the master stops in good order.
             after = takeover_delay_seconds(limit, ranks[name], situation.holder._replace(confirmed_at=situation.now))
         manual_reason = REASON_MANUAL_PROMOTION if report is not None else REASON_PROMOTION_MODE_UNKNOWN
-        result.append(Candidate(name, not reasons, after, reasons or (() if limit is not None else (manual_reason,))))
+        result.append(Candidate(name, not reasons, after, reasons or (() if limit is not None or is_cluster else (manual_reason,))))
     return sorted(result, key=lambda each: (not each.fit, ranks.get(each.name, len(ranks)), each.name))

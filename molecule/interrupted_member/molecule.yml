@@ -1,0 +1,17 @@
+---
+# A database cluster and a spare host. The playbooks that replace a member are killed again and again.
+driver:
+  redfish: true
+platforms:
+  - {name: c1, release: trixie, layers: [postgresql, pacemaker, ssod], groups: [sso_cluster, sso_database]}
+  - {name: c2, release: trixie, layers: [postgresql, pacemaker, ssod], groups: [sso_cluster, sso_database]}
+  - {name: c3, release: trixie, layers: [postgresql, pacemaker, ssod], groups: [sso_cluster, sso_database]}
+  - {name: s1, release: trixie, layers: [ssod], groups: [sso_servers]}
+  - {name: c4, release: trixie, layers: [postgresql, pacemaker, ssod], groups: [spare]}
+ansible:
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventories/cluster/groups.yml
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/hosts/inventory/hosts.yml
+        - --inventory=${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-${MOLECULE_SCENARIO_NAME}/inventory.yml

@@ -1,0 +1,76 @@
+---
+# ansible-playbook holdfast.sso.rebuild_cluster -i INVENTORY -e sso_lost_members=HOST,HOST
+# Forms a new cluster from the last member of one that has lost its quorum for good, and from new hosts. Writes that only the lost members had
+# are lost: read docs/runbooks/cluster-rebuild.md. After an interruption, run it again with the same arguments. Try it first with --check.
+- name: Refuse a control node without the environment's files
+  ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_playbook: rebuild_cluster
+    _sso_always_writes: [ca]
+
+- name: Check which hosts answer, and refuse what cannot work before anything is changed
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: &fast
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+    _sso_lost_members: &lost "{{ sso_lost_members | holdfast.sso.as_list }}"
+  tasks:
+    - name: Check which hosts answer, and refuse what cannot work
+      ansible.builtin.import_role:
+        name: holdfast.sso.server
+        tasks_from: environment
+
+- name: Give up the old cluster
+  hosts: sso_cluster
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: Give up the old cluster
+      ansible.builtin.include_role:
+        name: holdfast.sso.cluster
+        tasks_from: members/dissolve
+
+- name: Form the new cluster
+  ansible.builtin.import_playbook: site.yml
+  when: not ansible_check_mode
+  vars:
+    _sso_lost_members: *lost
+    _sso_leaves_clients_out: true  # a failed delivery must not stop the rebuild
+
+- name: Block the lost members in the SSO database
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Block the lost members in the SSO database
+      ansible.builtin.include_role:
+        name: "holdfast.sso.{{ 'database_cluster' if sso_topology == 'database_cluster' else 'database' }}"
+        tasks_from: certificates
+      when: sso_database_engine | default('postgresql') == 'postgresql' and not ansible_check_mode
+
+- name: Report
+  hosts: sso_cluster[0]
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Report
+      ansible.builtin.debug:
+        msg:
+          - the cluster is rebuilt, and every server refuses {{ _sso_lost_members | join(', ') }}
+          - "written back from the servers: {{ _sso_repairs | map(attribute='repaired') | flatten | join('; ') or 'nothing' }}"
+          - "known to be lost: {{ _sso_repairs[-1].lost | join('; ') or 'nothing' }}"
+          - "now: keep the lost members off, and run rotate_secret.yml unless their disks are destroyed. If you have clients, run site.yml"
+      when: _sso_repairs is defined
+
+    - name: Report that no member was left to give up
+      ansible.builtin.debug:
+        msg: none of {{ _sso_lost_members | join(', ') }} is a server of this environment, and the cluster has the members of the inventory
+      when: _sso_repairs is not defined and not ansible_check_mode

@@ -1,0 +1,13 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs the module _cluster_info in the same way as server_info, so that a host may be down or refuse pipelining."""
+
+from __future__ import annotations
+
+from ansible_collections.holdfast.sso.plugins.action import server_info
+
+
+class ActionModule(server_info.ActionModule):
+    """Has the same options and results as the module."""

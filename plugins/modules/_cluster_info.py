@@ -1,0 +1,155 @@
+#!/usr/bin/python
+
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reports what this host knows of its cluster. It changes nothing, and returns no key and no parameter of a fence device."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: _cluster_info
+short_description: "Private: report what a host knows of its Pacemaker cluster"
+version_added: 0.4.0
+author:
+  - Holdfast maintainers (!UNKNOWN)
+description:
+  - Reads the files and the running state of Corosync, Pacemaker and PostgreSQL. It also works on a host that has none of them.
+options:
+  may_be_down:
+    description: As for M(holdfast.sso.server_info).
+    type: bool
+    default: false
+  addresses:
+    description: Names or addresses to look up, besides those in C(corosync.conf).
+    type: list
+    elements: str
+    default: []
+  probed:
+    description: The nodes whose port for SSH is tried, to see whether they are switched on.
+    type: list
+    elements: str
+    default: []
+  now:
+    description: The control node's time, in seconds since 1970.
+    type: int
+    default: 0
+"""
+
+EXAMPLES = r"""
+- name: Ask this member for the state of its cluster
+  holdfast.sso._cluster_info:
+"""
+
+RETURN = r"""
+member:
+  description: What the host has. The class C(Host) in C(plugins/plugin_utils/_cluster/survey.py) describes the fields.
+  returned: success
+  type: dict
+"""
+
+import glob
+import hashlib
+import json
+import os
+import socket
+import time
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import failover
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import parse_nodes, parse_runtime
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import parse_clusters
+
+SPEC: dict[str, t.Any] = {
+    "may_be_down": {"type": "bool", "default": False},
+    "addresses": {"type": "list", "elements": "str", "default": []},
+    "probed": {"type": "list", "elements": "str", "default": []},
+    "now": {"type": "int", "default": 0},
+}
+CONFIG = "/etc/corosync/corosync.conf"
+MARKER = "# A cluster of holdfast.sso."
+# PostgreSQL gives numbers from here on to the databases, tables and tablespaces that initdb has not made.
+FIRST_USER_OBJECT = 16384
+
+
+def read_text(path: str) -> str:
+    try:
+        with open(path, encoding="utf-8", errors="replace") as file:
+            return file.read()
+    except FileNotFoundError:
+        return ""
+
+
+def find_author(config: str) -> str:
+    if not config or MARKER in config.splitlines():
+        return "ours" if config else "none"
+    packaged = failover.run_tool("dpkg-query", "--show", "--showformat", "${Conffiles}", "corosync")
+    return "package" if f" {CONFIG} {hashlib.md5(config.encode(), usedforsecurity=False).hexdigest()}" in packaged else "other"
+
+
+def read_data(directory: str) -> dict[str, t.Any]:
+    names = (os.path.basename(path) for pattern in ("base/*", "base/*/*", "pg_tblspc/*") for path in glob.iglob(f"{glob.escape(directory)}/{pattern}"))
+    return {"mark": read_text(f"{directory}/sso-database-cluster").strip(), "is_used": any(name.isdigit() and int(name) >= FIRST_USER_OBJECT for name in names)}
+
+
+def resolve(address: str) -> list[str]:
+    try:
+        return sorted({address, *(str(each[4][0]) for each in socket.getaddrinfo(address, None))})
+    except (OSError, UnicodeError):
+        return [address]
+
+
+def is_on(address: str) -> bool:
+    try:
+        socket.create_connection((address, 22), timeout=3).close()
+    except OSError as error:
+        return isinstance(error, ConnectionRefusedError)
+    return True
+
+
+def read_pacemaker(readings: failover.Readings) -> dict[str, t.Any]:
+    status, configuration = readings.status, readings.configuration
+    if status is None or configuration is None:
+        return {}
+    locations = configuration.iterfind("constraints/rsc_location")
+    return {
+        "pacemaker_nodes": [each.get("name") for each in status.iterfind("nodes/node[@type='member']")],
+        "resources": [each.get("id") for each in configuration.iterfind("resources/*")],
+        "locations": [{name: each.get(name, "") for name in ("id", "rsc", "node")} for each in locations],
+        "promoted": {clone: failover.find_promoted(status, clone) for clone in (failover.DATABASE_CLONE, failover.MASTER_CLONE)},
+    }
+
+
+def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    clock, config, cib = int(time.time()) - params["now"], read_text(CONFIG), read_text("/var/lib/pacemaker/cib/cib.xml")
+    author, readings = find_author(config), failover.take_readings()
+    config = config if author == "ours" else ""  # a file of others may contain their key
+    addresses = {name: node["address"] for name, node in parse_nodes(config).items()}
+    loaded, joined = parse_runtime(failover.run_tool("corosync-cmapctl", "nodelist", "runtime.members"))
+    return {
+        "author": author,
+        "config": config,
+        "has_resources": "<primitive " in cib or "<bundle " in cib,
+        "clock": clock,
+        "loaded": loaded,
+        "joined": joined,
+        "is_quorate": failover.is_quorate(readings.quorum),
+        "votes": failover.count_votes(readings.quorum, "Total votes"),
+        "obstacles": failover.list_obstacles(readings),
+        "resolved": {each: resolve(each) for each in {*addresses.values(), *params["addresses"]}} if params["addresses"] else {},
+        "switched_on": [name for name in params["probed"] if name in addresses and is_on(addresses[name])],
+        "database": json.loads(read_text("/etc/holdfast/sso-database.json") or "{}"),
+        "data": {each.data_directory: read_data(each.data_directory) for each in parse_clusters(failover.run_tool("pg_lsclusters", "--no-header"))},
+        **read_pacemaker(readings),
+    }
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    module.exit_json(changed=False, member=read_member(module.params))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,85 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whether a cluster that has lost most of its members may be given up, so that site.yml can form a new one."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
+    REPLACE_RUNBOOK,
+    Fields,
+    Host,
+    find_running_cluster,
+    read_hosts,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
+
+
+@dataclasses.dataclass(frozen=True)
+class Rebuild:
+    """`results` are those of the module _cluster_info. Each of the `servers` has its status in the variable `__sso_info`."""
+
+    lost: t.Sequence[str]
+    members: t.Sequence[str]
+    servers: t.Sequence[str]
+    hostvars: HostVars
+    results: t.Sequence[Fields]
+    runs_database: bool
+
+
+def plan_rebuild(rebuild: Rebuild) -> dict[str, t.Any]:
+    """The `errors`, and the `survivors` with the settings of their database. There is no survivor if an earlier run has given up the old cluster."""
+    hosts = read_hosts(rebuild.results)
+    errors = [f"{name} is lost, and still in the inventory: take it out, and give each new host a new name" for name in rebuild.lost if name in rebuild.servers]
+    errors += [f"{name} does not answer: the new cluster needs all its members" for name in rebuild.members if name not in {*hosts, *rebuild.lost}]
+    running = find_running_cluster(hosts)
+    if running and running.view.is_majority(len(running.view.joined), len(running.nodes)):
+        if running.traces != set(rebuild.members):
+            errors.append(f"the cluster of {', '.join(running.view.joined)} has a quorum, so nothing need be lost: see {REPLACE_RUNBOOK}")
+        return {"errors": errors, "survivors": {}}
+    survivors = {name: host for name, host in hosts.items() if host.is_established or set(host.nodes) & set(rebuild.lost)}
+    errors = errors or [*_survivor_errors(rebuild, survivors), *_living_member_errors(rebuild, survivors), *_data_errors(rebuild, hosts, survivors)]
+    return {"errors": errors, "survivors": {name: host.database if rebuild.runs_database else {} for name, host in survivors.items()}}
+
+
+def _survivor_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
+    nodes = {name for host in survivors.values() for name in host.nodes}
+    absent = sorted(nodes - set(survivors))
+    if absent and absent != sorted(rebuild.lost):
+        yield f"the cluster lacks {', '.join(absent)}: if all of them are off for good, say so with -e sso_lost_members={','.join(absent)}"
+    if len(survivors) > 1 and len(survivors) * 2 > len(nodes):
+        yield f"{', '.join(survivors)} are a majority, so nothing need be lost: start Pacemaker there, and let them reach each other"
+    elif len(survivors) > 1 and rebuild.runs_database:
+        yield f"{', '.join(survivors)} each have a copy of the database, and only one can go on: power off the others, and name them as lost too"
+    for name in sorted(set(survivors) - set(rebuild.members)):
+        yield f"{name} has survived: keep it in group sso_cluster"
+
+
+def _living_member_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
+    """The survivor may be the one that is cut off, so what the other servers see counts too."""
+    reused = [link_address(name=name, hostvars=rebuild.hostvars) for name in rebuild.members]
+    alive = {name for host in survivors.values() for name in host.joined}
+    for host in survivors.values():
+        alive |= {name for name in host.switched_on if not any(host.is_same_address(host.nodes[name]["address"], each) for each in reused)}
+    environments = [rebuild.hostvars[name].get("__sso_info", {}).get("environment") for name in rebuild.servers]
+    alive |= {each["master"] for each in environments if each and master_is_active(each)}
+    for name in sorted(alive.intersection(rebuild.lost)):
+        yield f"{name} is not lost: it still runs. Let it reach the other members again, or power it off"
+
+
+def _data_errors(rebuild: Rebuild, hosts: t.Mapping[str, Host], survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
+    for survivor, old in survivors.items() if rebuild.runs_database else ():
+        directory = old.database.get("data")
+        if not old.data.get(directory, {}).get("is_used"):
+            yield f"{survivor} has no copy of the database: see docs/runbooks/database-lost.md"
+            continue
+        for name in (name for name in rebuild.members if name not in survivors and hosts[name].data):
+            if hosts[name].data.get(directory, {"is_used": True})["is_used"]:
+                yield f"{name} needs an empty PostgreSQL in {directory}, or none at all: use another host, or make one (pg_dropcluster, then pg_createcluster)"

@@ -1,0 +1,43 @@
+---
+# Runs on the members of the new cluster. Afterwards no host of the inventory knows the old one, so site.yml forms another, with a new key.
+- name: Ask the members for the state of their cluster
+  ansible.builtin.import_tasks: survey.yml
+
+- name: Decide whether the old cluster may be given up
+  ansible.builtin.set_fact:
+    _sso_rebuild: >-
+      {{ '_cluster.rebuild.plan_rebuild' | holdfast.sso._decide(
+           lost=_sso_lost_members, members=_sso_members, servers=groups['sso_servers'], hostvars=hostvars, results=_sso_survey,
+           runs_database=sso_topology == 'database_cluster') }}
+  run_once: true
+
+- name: Refuse to give up the old cluster, and list every reason
+  holdfast.sso.refuse:
+    heading: the rebuild was refused, and nothing was changed
+    reasons: "{{ _sso_rebuild.errors + _sso_cluster_errors }}"
+  run_once: true
+
+- name: Show the changes of the members
+  ansible.builtin.debug:
+    msg: >-
+      give up {{ _sso_lost_members | join(', ') }}, and form a new cluster of {{ _sso_members | join(', ') }}
+      {{- ' with the data of ' ~ _sso_rebuild.survivors | first if _sso_rebuild.survivors and sso_topology == 'database_cluster' else '' }}
+  changed_when: ansible_check_mode and _sso_rebuild.survivors is truthy
+  run_once: true
+
+- name: Give up the old cluster
+  when: inventory_hostname in _sso_rebuild.survivors and not ansible_check_mode
+  block:
+    - name: Stop the cluster
+      ansible.builtin.import_tasks: stop.yml
+
+    - name: Make this copy of the database the original
+      ansible.builtin.include_role:
+        name: holdfast.sso.database_cluster
+        tasks_from: keep_copy
+      vars:
+        _sso_remaining: "{{ _sso_rebuild.survivors[inventory_hostname] }}"
+      when: _sso_rebuild.survivors[inventory_hostname] is truthy
+
+    - name: Forget the cluster
+      ansible.builtin.import_tasks: forget.yml

@@ -1,0 +1,50 @@
+---
+# Takes one member out of the cluster. Its fence device goes last, because it shows the next run that work is left.
+- name: Drop a member
+  run_once: true
+  delegate_to: "{{ _sso_member_step.asked }}"
+  block:
+    - name: Move the master and the database away
+      ansible.builtin.import_tasks: move_away.yml
+      when: _sso_member_step.moved is truthy
+
+    - name: Stop the cluster on the member
+      ansible.builtin.import_tasks: stop.yml
+      delegate_to: "{{ _sso_member_step.member }}"
+      when: _sso_member_step.answers
+
+    - name: Tell the other members
+      ansible.builtin.import_tasks: nodes.yml
+
+    - name: Make Pacemaker forget the member
+      ansible.builtin.command:
+        argv: [timeout, "60", crm_node, --force, --remove, "{{ _sso_member_step.member }}"]
+      changed_when: true
+
+    - name: Make PostgreSQL forget the member
+      ansible.builtin.include_role:
+        name: holdfast.sso.database_cluster
+        tasks_from: drop_member
+        apply:
+          delegate_to: "{{ _sso_remaining.name }}"
+      loop: "{{ _sso_member_step.databases.values() }}"
+      loop_control:
+        loop_var: _sso_remaining
+        label: "{{ _sso_remaining.name }}"
+
+    - name: Make the member forget the cluster
+      ansible.builtin.include_tasks:
+        file: leave.yml
+        apply:
+          delegate_to: "{{ _sso_member_step.member }}"
+      when: _sso_member_step.answers
+
+    - name: Remove the fence device and the constraints of the member
+      holdfast.sso.cluster_configuration:
+        xml: |
+          <configuration>
+            <resources><primitive id="sso-fence-{{ _sso_member_step.member }}"/></resources>
+            <constraints>{% for name in _sso_member_step.locations %}<rsc_location id="{{ name }}"/>{% endfor %}</constraints>
+          </configuration>
+        state: absent
+        wait: 120

@@ -1,0 +1,18 @@
+---
+# Runs on a host that the cluster has dropped. The data of PostgreSQL stays.
+- name: Stop the cluster
+  ansible.builtin.import_tasks: stop.yml
+
+- name: Remove the agent for the master
+  ansible.builtin.include_role:
+    name: holdfast.sso.cluster_master
+    tasks_from: remove_agent
+
+# Its certificate is valid for the floating address of the database.
+- name: Delete the key of PostgreSQL on the member
+  ansible.builtin.shell:
+    cmd: "{ [ ! -e /etc/postgresql/tls/server.key ] || shred --remove /etc/postgresql/tls/server.key; } && rm /etc/holdfast/sso-database.json"
+    removes: /etc/holdfast/sso-database.json
+
+- name: Forget the cluster
+  ansible.builtin.import_tasks: forget.yml

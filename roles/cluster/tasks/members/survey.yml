@@ -1,0 +1,21 @@
+---
+# One host asks for all, so the result is the same with --limit.
+- name: Ask the members for the state of their cluster
+  holdfast.sso._cluster_info: &survey
+    may_be_down: true
+    addresses: "{{ '_cluster.members.link_addresses' | holdfast.sso._decide(names=_sso_members, hostvars=hostvars) }}"
+    probed: "{{ _sso_lost_members | default([]) }}"
+    now: "{{ now().timestamp() | int }}"
+  delegate_to: "{{ item }}"
+  loop: "{{ (_sso_members + _sso_also_asked | default([]) | select('in', groups['all']) | list) | unique }}"
+  run_once: true
+  timeout: 90
+  register: __sso_listed_members
+
+- name: Ask the members that are not in group sso_cluster
+  holdfast.sso._cluster_info: *survey
+  delegate_to: "{{ item }}"
+  loop: "{{ '_cluster.survey.find_unasked' | holdfast.sso._decide(results=__sso_listed_members.results, inventory=groups['all']) }}"
+  run_once: true
+  timeout: 90
+  register: __sso_unlisted_members
