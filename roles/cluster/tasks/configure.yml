@@ -43,7 +43,7 @@
       After=ssod.service
       Wants=sso-cluster-guard.service
       [Service]
-      ExecStartPre=+{{ _sso_cluster_guard }}
+      ExecStartPre=+/bin/sh -c '[ ! -x {{ _sso_cluster_guard }} ] || {{ _sso_cluster_guard }}'
       ExecStartPre=+/bin/sh -c '{{ _sso_corosync_fingerprint }} >{{ _sso_corosync_stamp }}'
     dest: /etc/systemd/system/corosync.service.d/holdfast.conf
     mode: "0644"

@@ -39,7 +39,7 @@
       delegate_to: "{{ _sso_member_step.member }}"
 
     - name: Tell the other members
-      ansible.builtin.import_tasks: nodes.yml
+      ansible.builtin.import_tasks: members/nodes.yml
 
     - name: Wait until the new member has joined
       holdfast.sso._cluster_info:

@@ -1,7 +1,7 @@
 ---
 # Runs on the members of the new cluster. Afterwards no host of the inventory knows the old one, so site.yml forms another, with a new key.
 - name: Ask the members for the state of their cluster
-  ansible.builtin.import_tasks: survey.yml
+  ansible.builtin.import_tasks: members/survey.yml
 
 - name: Decide whether the old cluster may be given up
   ansible.builtin.set_fact:
@@ -29,7 +29,7 @@
   when: inventory_hostname in _sso_rebuild.survivors and not ansible_check_mode
   block:
     - name: Stop the cluster
-      ansible.builtin.import_tasks: stop.yml
+      ansible.builtin.import_tasks: members/stop.yml
 
     - name: Make this copy of the database the original
       ansible.builtin.include_role:
@@ -40,4 +40,4 @@
       when: _sso_rebuild.survivors[inventory_hostname] is truthy
 
     - name: Forget the cluster
-      ansible.builtin.import_tasks: forget.yml
+      ansible.builtin.import_tasks: members/forget.yml

@@ -5,16 +5,16 @@
   delegate_to: "{{ _sso_member_step.asked }}"
   block:
     - name: Move the master and the database away
-      ansible.builtin.import_tasks: move_away.yml
+      ansible.builtin.import_tasks: members/move_away.yml
       when: _sso_member_step.moved is truthy
 
     - name: Stop the cluster on the member
-      ansible.builtin.import_tasks: stop.yml
+      ansible.builtin.import_tasks: members/stop.yml
       delegate_to: "{{ _sso_member_step.member }}"
       when: _sso_member_step.answers
 
     - name: Tell the other members
-      ansible.builtin.import_tasks: nodes.yml
+      ansible.builtin.import_tasks: members/nodes.yml
 
     - name: Make Pacemaker forget the member
       ansible.builtin.command:
@@ -34,7 +34,7 @@
 
     - name: Make the member forget the cluster
       ansible.builtin.include_tasks:
-        file: leave.yml
+        file: members/leave.yml
         apply:
           delegate_to: "{{ _sso_member_step.member }}"
       when: _sso_member_step.answers

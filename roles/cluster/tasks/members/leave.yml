@@ -1,7 +1,7 @@
 ---
 # Runs on a host that the cluster has dropped. The data of PostgreSQL stays.
 - name: Stop the cluster
-  ansible.builtin.import_tasks: stop.yml
+  ansible.builtin.import_tasks: members/stop.yml
 
 - name: Remove the agent for the master
   ansible.builtin.include_role:
@@ -15,4 +15,4 @@
     removes: /etc/holdfast/sso-database.json
 
 - name: Forget the cluster
-  ansible.builtin.import_tasks: forget.yml
+  ansible.builtin.import_tasks: members/forget.yml

@@ -1,6 +1,6 @@
 ---
 - name: Ask the members for the state of their cluster
-  ansible.builtin.import_tasks: survey.yml
+  ansible.builtin.import_tasks: members/survey.yml
   vars:
     _sso_also_asked: ["{{ sso_removed_server }}"]
 

@@ -6,14 +6,14 @@
   run_once: true
 
 - name: Take the server out of the cluster
-  ansible.builtin.include_tasks: drop.yml
+  ansible.builtin.include_tasks: members/drop.yml
   vars:
     _sso_member_step: "{{ _sso_leaving.steps[0] }}"
   when: _sso_leaving.steps is truthy and not ansible_check_mode
 
 - name: Make a member that was dropped in its absence forget the cluster
   ansible.builtin.include_tasks:
-    file: leave.yml
+    file: members/leave.yml
     apply:
       delegate_to: "{{ sso_removed_server }}"
       run_once: true
