@@ -2,14 +2,13 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Why a cluster is refused, and which id each member gets."""
+"""Why a cluster is refused."""
 
 from __future__ import annotations
 
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import list_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import (
     Cluster,
     fencing_errors,
@@ -22,9 +21,9 @@ MEMBERS = ["c1", "c2", "c3"]
 SETTINGS = {"quorum_devices": [], "name": "sso", "token": 1000, "token_retransmits": 10, "properties": {}, "clock_tolerance": 2, "config": "corosync.conf"}
 
 
-def host(name: str, found: str = "config none", clock: int = 0, **variables: t.Any) -> Fields:
+def host(name: str, found: Fields | None = None, clock: int = 0, **variables: t.Any) -> Fields:
     fencing = {"sso_fence_agent": "fence_redfish", "sso_fence_parameters": {"ip": name}}
-    return {"__sso_found": {"stdout_lines": [*found.split(";"), f"clock {clock}"]}} | fencing | variables
+    return {"item": name, "member": {"clock": clock} | (found or {})} | fencing | variables
 
 
 @pytest.mark.parametrize(
@@ -32,7 +31,7 @@ def host(name: str, found: str = "config none", clock: int = 0, **variables: t.A
     [
         ({}, {}, None),
         ({"members": ["c1", "c2"], "quorum_devices": ["q1"]}, {}, None),
-        ({}, {"found": "config ours;name sso;resources", "sso_fence_parameters": "ip=c1"}, None),
+        ({}, {"found": {"author": "ours", "config": "cluster_name: sso", "has_resources": True}, "sso_fence_parameters": "ip=c1"}, None),
         ({"members": ["c1"]}, {}, "has 1 hosts"),
         ({"members": ["c1", "c2"]}, {}, "can be split in halves"),
         ({"quorum_devices": ["q1"]}, {}, "empty that group"),
@@ -43,9 +42,9 @@ def host(name: str, found: str = "config none", clock: int = 0, **variables: t.A
         ({"token": 305}, {}, "use 306 to 30000"),
         ({"members": ["c1", "c2"], "quorum_devices": ["q1"], "token": 999}, {}, "at least 1000 with a quorum device"),
         ({"properties": {"stonith-enabled": False}}, {}, "sets stonith-enabled to False"),
-        ({}, {"found": "config other"}, "that this role did not write"),
-        ({}, {"found": "config ours;name old"}, "set sso_cluster_name to old"),
-        ({}, {"found": "config package;resources"}, "resources of another cluster"),
+        ({}, {"found": {"author": "other"}}, "that this role did not write"),
+        ({}, {"found": {"author": "ours", "config": "cluster_name: old"}}, "set sso_cluster_name to old"),
+        ({}, {"found": {"author": "package", "has_resources": True}}, "resources of another cluster"),
         ({}, {"sso_fence_agent": None}, "c1 has no fence agent"),
         ({}, {"sso_fence_parameters": None}, "c1 has no fence parameters"),
         ({}, {"sso_fence_parameters": {"ip": "c2"}}, "c1 and c2 have the same fence parameters"),
@@ -54,16 +53,9 @@ def host(name: str, found: str = "config none", clock: int = 0, **variables: t.A
 )
 def test_each_mistake_has_one_reason(settings: Fields, c1: Fields, reason: str | None) -> None:
     hostvars = {name: host(name) for name in MEMBERS} | {"c1": host("c1", **c1)}
-    errors = preflight_errors(Cluster(**{"members": MEMBERS, "reached": MEMBERS, "hostvars": hostvars} | SETTINGS | settings))
+    found = {"members": MEMBERS, "reached": MEMBERS, "hostvars": hostvars, "results": list(hostvars.values())}
+    errors = preflight_errors(Cluster(**found | SETTINGS | settings))
     assert [reason and reason in each for each in errors] == ([True] if reason else [])
-
-
-def test_new_member_gets_an_id_that_no_member_has_had() -> None:
-    hostvars = {"c1": host("c1"), "c2": host("c2", "node c2 1;node gone 3", sso_cluster_link_address="fd77::2")}
-    assert list_nodes(members=["c1", "c2"], hostvars=hostvars) == [
-        {"name": "c1", "id": 4, "address": "c1", "is_known": False},
-        {"name": "c2", "id": 1, "address": "fd77::2", "is_known": True},
-    ]
 
 
 def test_started_cluster_needs_all_members_and_a_quorum() -> None:

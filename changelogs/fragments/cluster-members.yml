@@ -1,0 +1,12 @@
+---
+minor_changes:
+  - remove_server - takes a member out of a cluster that Holdfast manages, without fencing. ``site.yml`` adds the new one.
+  - rebuild_cluster - this new playbook forms a new cluster from the last member, if most are gone for good.
+  - status and ssoctl - ``status.yml``, ``ssoctl status`` and ``ssoctl check-health`` warn if the cluster would not fail over.
+bugfixes:
+  - site - refuses to change a cluster without a quorum, or to drop a member that runs or may only be off. That could split the cluster.
+  - site - a new member of a database cluster gets a copy from the primary. The run no longer hangs there.
+  - site - fails if a member of the cluster could not take over.
+  - database_cluster - tables in the database ``postgres``, and databases in a tablespace, count as data and are not replaced by a copy.
+  - promote_master - refuses before it moves anything if the cluster is in maintenance, a ban is left, or the member could not take over.
+  - ssoctl - ``master candidates`` no longer says that a member of a cluster does not take over by itself.
