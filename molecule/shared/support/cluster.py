@@ -30,6 +30,15 @@ class Cluster:
         self.env = env
         self.members: list[str] = sorted(env.groups["sso_cluster"]["hosts"])
         self.runs_database = set(env.groups["sso_database"]["hosts"]) == set(self.members)
+        self.edited_inventory = env.state / "members.yml"
+        if self.edited_inventory.exists():  # an earlier run has changed the members, and has kept the hosts
+            self.use_edited_inventory()
+
+    def use_edited_inventory(self) -> None:
+        groups = json.loads(self.edited_inventory.read_text(encoding="utf-8"))["all"]["children"]
+        self.members = sorted(groups["sso_cluster"]["hosts"])
+        self.env.servers = sorted([*self.members, *groups["sso_servers"]["hosts"]])
+        self.env.inventories[-1] = self.edited_inventory
 
     def others(self, member: str) -> list[str]:
         """The other members, beginning with the next one."""

@@ -30,9 +30,8 @@ def edit_inventory(cluster: Cluster, members: Sequence[str], *, plain: Sequence[
     groups |= ({"sso_database": list(members)} if cluster.runs_database else {}) | ({} if devices is None else {"sso_quorum_device": list(devices)})
     inventory["hosts"] = {host: inventory["hosts"][host] for hosts in groups.values() for host in hosts}
     inventory["children"] = {name: {"hosts": dict.fromkeys(hosts)} for name, hosts in groups.items()}
-    env.inventories[-1] = env.state / "members.yml"
-    env.inventories[-1].write_text(json.dumps({"all": inventory}), encoding="utf-8")
-    env.servers, cluster.members = sorted([*members, *groups["sso_servers"]]), sorted(members)
+    cluster.edited_inventory.write_text(json.dumps({"all": inventory}), encoding="utf-8")
+    cluster.use_edited_inventory()
 
 
 def removal(host: str, *, is_gone: bool = False) -> list[str]:
@@ -40,7 +39,7 @@ def removal(host: str, *, is_gone: bool = False) -> list[str]:
 
 
 def kill_for_good(cluster: Cluster, host: str) -> None:
-    """The cluster fences the host, which does not boot again."""
+    """The fence device confirms that the host is off, and does not switch it on."""
     env, others = cluster.env, cluster.others(host)
     env.ssh(others[0], "crm_attribute --name stonith-action --update off && crm_resource --wait")
     env.power("off", host)
@@ -86,7 +85,7 @@ def replace_dead_master(cluster: Cluster, report: Report, new: str) -> str:
     """Follow the runbook. Returns the dead member, which has booted again at the end."""
     env, dead = cluster.env, cluster.master_and_standby()[0]
     others = cluster.others(dead)
-    with assert_undisturbed(cluster, [*others, "s1"], fenced=[dead]), runbook("cluster-replace-member", env, report) as book:
+    with assert_undisturbed(cluster, [*others, "s1"]), runbook("cluster-replace-member", env, report) as book:
         kill_for_good(cluster, dead)
         assert f"{dead} is not online in the cluster" in env.ssh(others[0], "ssoctl check-health", check=False)
         assert "sso_server_is_gone" in env.run_failing_playbook(*removal(dead)).text

@@ -12,8 +12,11 @@ from support.report import Report
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 
 
-def test_dead_member_is_replaced_and_the_new_one_takes_over(cluster: Cluster, report: Report) -> None:
+def test_dead_member_is_replaced(cluster: Cluster, report: Report) -> None:
     replace_dead_master(cluster, report, "c3")
+
+
+def test_new_member_takes_over(cluster: Cluster) -> None:
     assert_takes_over(cluster, "c3")
 
 
