@@ -16,9 +16,17 @@
     - name: Tell the other members
       ansible.builtin.import_tasks: members/nodes.yml
 
+    # crm_node of Pacemaker 2.1 does not wait for an answer, and a busy member can miss its request.
     - name: Make Pacemaker forget the member
-      ansible.builtin.command:
-        argv: [timeout, "60", crm_node, --force, --remove, "{{ _sso_member_step.member }}"]
+      ansible.builtin.shell: |
+        name={{ _sso_member_step.member | quote }}
+        for attempt in $(seq 200); do
+          crm_node --force --remove "$name" && sleep 0.2 && known=$(crm_node --list) || exit
+          case $known in *" $name "*) ;; *) exit 0 ;; esac
+        done
+        echo "Pacemaker still lists $name: see crm_node --list, then run this again" >&2
+        exit 1
+      timeout: 180
       changed_when: true
 
     - name: Make PostgreSQL forget the member
