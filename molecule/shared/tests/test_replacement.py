@@ -7,13 +7,18 @@ from support.cluster import Cluster
 from support.environment import Environment
 from support.members import assert_no_trace, assert_takes_over, assert_undisturbed, removal, replace_dead_master
 from support.report import Report
+from support.waiting import wait_for
 
 # Afterwards the cluster has other members.
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 
 
-def test_dead_member_is_replaced(cluster: Cluster, report: Report) -> None:
-    replace_dead_master(cluster, report, "c3")
+def test_dead_member_is_replaced(env: Environment, cluster: Cluster, report: Report) -> None:
+    """The dead member then runs its cluster during the next tests, as one without the guard would."""
+    dead = replace_dead_master(cluster, report, "c3")
+    env.ssh(dead, "rm /usr/local/lib/holdfast/sso-cluster-guard && systemctl reset-failed && systemctl start corosync-qdevice pacemaker")
+    wait_for(lambda: "certificate" in env.ssh(dead, "journalctl --boot -u corosync-qdevice").lower(), "the quorum device and it distrust each other")
+    assert env.address(dead) + ":" not in env.ssh("q1", "corosync-qnetd-tool -l")
 
 
 def test_new_member_takes_over(cluster: Cluster) -> None:

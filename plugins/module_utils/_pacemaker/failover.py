@@ -21,6 +21,7 @@ import xml.etree.ElementTree as ET
 
 MASTER_CLONE, DATABASE_CLONE, FENCE_PREFIX = "sso-master-clone", "sso-database-clone", "sso-fence-"
 NO_QUORUM = "the cluster has no quorum, and runs nothing: see docs/runbooks/cluster-no-quorum.md"
+NOT_SET_UP = "is not set up completely, and cannot take over: run site.yml"
 COMMAND_TIMEOUT = 5
 BAN_WEIGHT = "-1000000"
 
@@ -126,7 +127,7 @@ class _View:
 
     def cluster_obstacles(self) -> t.Iterator[Obstacle]:
         for name in (name for name, node in self.nodes.items() if node.get("unclean") == "true"):
-            yield Obstacle("stuck", f"the cluster has not fenced {name}, and waits for that: see docs/runbooks/cluster-fencing-failed.md")
+            yield Obstacle("stuck", f"the cluster has not fenced {name}, and waits for that: see docs/runbooks/cluster-fencing-failed.md", name)
         pauses = [
             f"the cluster has {option} set, so nothing fails over: end it with `crm_attribute --name {option} --delete`"
             for option in ("maintenance-mode", "stop-all-resources")
@@ -160,7 +161,7 @@ class _View:
         for ban in self.status.iterfind(f"bans/ban[@node='{member}'][@weight='{BAN_WEIGHT}']"):
             constraint, banned = ban.get("id", ""), ban.get("resource")
             if constraint == f"{resource}-on-{member}":
-                return Obstacle("unfit", f"{member} is not set up completely, and cannot take over: run site.yml", member)
+                return Obstacle("unfit", f"{member} {NOT_SET_UP}", member)
             if banned in names and (resource.startswith("sso-") or constraint.startswith("cli-")):
                 remedy = f"run `crm_resource --clear --resource {banned}`" if constraint.startswith("cli-") else f"remove the constraint {constraint}"
                 return Obstacle("ban", f"{banned} is banned from {member}: {remedy}", member, resource)

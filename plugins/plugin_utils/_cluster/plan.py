@@ -14,10 +14,16 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import Nodes, with_nodes
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import DATABASE_CLONE, FENCE_PREFIX, MASTER_CLONE
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import Nodes, has_quorum_device, with_nodes
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import (
+    DATABASE_CLONE,
+    FENCE_PREFIX,
+    MASTER_CLONE,
+    NOT_SET_UP,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
+    LAST_RESORT,
     NO_QUORUM_ADVICE,
     REPLACE_RUNBOOK,
     Fields,
@@ -57,6 +63,7 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     """
     errors       the reasons against the run
     steps        what tasks/members of the role cluster do, in this order
+    is_changing  whether this run changes the members, or completes such a change
     nodes        the id and the address of each member afterwards
     key_holders  the members whose key for Corosync counts
     """
@@ -71,7 +78,8 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
         errors = [*_stopped_cluster_errors(inventory, hosts), *silent]
     elif not (errors := silent or running.split_errors()):
         errors, steps = _plan_changes(inventory, running, nodes)
-    return {"errors": errors, "steps": [] if errors else steps, "nodes": nodes, "key_holders": holders}
+    is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
+    return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
 
 
 def _number_nodes(inventory: Inventory, in_files: Nodes, running: RunningCluster | None) -> Nodes:
@@ -93,8 +101,9 @@ def _stopped_cluster_errors(inventory: Inventory, hosts: t.Mapping[str, Host]) -
         if former := sorted({each["name"] for each in enrolled if each["may_become_master"]} - members - set(inventory.lost)):
             yield f"this run would form a second cluster beside that of {', '.join(former)}. {NO_QUORUM_ADVICE}"
         return
-    known = {name for host in established.values() for name in host.nodes}
-    if not (known == members == set(established)) or all(host.joined for host in established.values()):
+    listed = [host for name, host in established.items() if name in members]
+    known = {name for host in listed or established.values() for name in host.nodes}
+    if not (known == members <= set(established)) or all(host.joined for host in listed):
         yield f"the cluster of {', '.join(sorted(known))} has no quorum, so a change could split it in two. {NO_QUORUM_ADVICE}"
 
 
@@ -168,6 +177,9 @@ def _database_errors(running: RunningCluster, members: t.Sequence[str]) -> t.Ite
     copies = [name for name in members if running.hosts[name].data.get(directory, {}).get("mark") == mark]
     if len(members) > _database_size(primary) and len(copies) * 2 <= len(members):
         yield f"only {', '.join(copies)} of {len(members)} members have the data, so writes would stop: first go back to {_database_size(primary)} members"
+    if len(members) < _database_size(primary):
+        behind = [each for each in running.obstacles("unfit", "ban") if each["member"] in copies and each["resource"] in ("", DATABASE_CLONE)]
+        yield from (f"the database cannot do with fewer members while {each['text']}" for each in behind)
 
 
 def _database_size(host: Host) -> int:
@@ -206,6 +218,8 @@ def _drop_step(name: str, running: RunningCluster, nodes: Nodes) -> Fields:
         "asked": running.asked,
         "others": others,
         "config": with_nodes(view.config, nodes),
+        "absent": sorted(set(nodes) - set(others)),
+        "has_device": has_quorum_device(view.config),
         "moved": moved,
         "answers": name in running.hosts and running.hosts[name].author == "ours",
         "locations": sorted({*locations, *(f"cli-ban-{clone}-on-{name}" for clone in moved)}),
@@ -257,4 +271,4 @@ def _remaining_errors(name: str, running: RunningCluster) -> t.Iterator[str]:
         reasons = [each for each in running.obstacles("unfit", "ban") if each["member"] in others and each["resource"] in ("", clone)]
         if clone in view.resources and len(set(others) - {each["member"] for each in reasons}) < needed:
             details = "; ".join(each["text"] for each in reasons) or "first run site.yml with the remaining members"
-            yield f"without {name}, too few members could run {clone}: {details}"
+            yield f"without {name}, too few members could run {clone}: {details}" + f". {LAST_RESORT}" * (name not in view.joined)

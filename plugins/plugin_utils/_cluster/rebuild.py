@@ -57,7 +57,10 @@ def _survivor_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Ite
     if len(survivors) > 1 and len(survivors) * 2 > len(nodes):
         yield f"{', '.join(survivors)} are a majority, so nothing need be lost: start Pacemaker there, and let them reach each other"
     elif len(survivors) > 1 and rebuild.runs_database:
-        yield f"{', '.join(survivors)} each have a copy of the database, and only one can go on: power off the others, and name them as lost too"
+        yield (
+            f"{', '.join(survivors)} each have a copy of the database, and only one can go on. Keep the one for which pg_controldata shows the"
+            " highest timeline, and then the highest location. Power off the others, and name them as lost too"
+        )
     for name in sorted(set(survivors) - set(rebuild.members)):
         yield f"{name} has survived: keep it in group sso_cluster"
 

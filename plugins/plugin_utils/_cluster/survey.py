@@ -18,6 +18,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover i
 Fields = t.Mapping[str, t.Any]
 REPLACE_RUNBOOK = "docs/runbooks/cluster-replace-member.md"
 NO_QUORUM_ADVICE = "Bring the members back, and start Pacemaker there. If most are gone for good, run rebuild_cluster.yml (docs/runbooks/cluster-no-quorum.md)"
+LAST_RESORT = "If that cannot be repaired, power off all members but the one with the newest data, and see docs/runbooks/cluster-rebuild.md"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -119,11 +120,13 @@ class RunningCluster:
 
     def change_errors(self) -> list[str]:
         """The reasons against any change of the members."""
-        errors = [f"the members cannot change while {each['text']}" for each in self.obstacles("stuck", "paused")]
+        # A member that was off during a removal can bring the dropped node back. Nobody can fence that node, and only another drop helps.
+        obstacles = [each for each in self.obstacles("stuck", "paused") if each["member"] in ("", *self.agreed)]
+        errors = [f"the members cannot change while {each['text']}" for each in obstacles]
         if not self.view.is_majority(len(self.view.joined), len(self.nodes)):
             errors.append(f"only {', '.join(self.view.joined)} of {', '.join(self.nodes)} runs, with a quorum that was forced. {NO_QUORUM_ADVICE}")
         elif self.runs_database and not self.view.promoted[DATABASE_CLONE]:
-            errors.append("the members cannot change while the database has no primary: see docs/runbooks/cluster.md")
+            errors.append(f"the members cannot change while the database has no primary: see docs/runbooks/cluster.md. {LAST_RESORT}")
         return errors
 
 

@@ -19,7 +19,10 @@
 - name: Refuse what cannot work, and list every reason
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
-    reasons: "{{ _sso_member_plan.errors + _sso_cluster_errors }}"
+    reasons: "{{ _sso_member_plan.errors + (_sso_cluster_errors if _sso_configures_members else []) }}"
+  vars:
+    # With --limit, site.yml may have only a former member here.
+    _sso_configures_members: "{{ _sso_also_asked is not defined or ansible_play_hosts | intersect(_sso_members) is truthy }}"
   run_once: true
 
 - name: Show the changes of the members

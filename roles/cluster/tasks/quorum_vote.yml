@@ -5,6 +5,7 @@
   register: __sso_vote
   check_mode: false
   changed_when: false
+  failed_when: false  # the client ends if it does not trust the device, and the next task starts it
 
 # The client reads the host, the timeouts and the certificate of the quorum device only when it starts. All members are online now, so they
 # keep their quorum while the device's vote is missing.

@@ -8,6 +8,7 @@
     [ "$({{ _sso_corosync_fingerprint }})" = "$(cat {{ _sso_corosync_stamp }} 2>/dev/null)" ] || echo outdated
     [ ! {{ _sso_qdevice_database }}/cert9.db -nt /run/corosync-qdevice/corosync-qdevice.pid ] || echo renewed
     systemctl is-active --quiet sso-cluster-guard.service || echo unguarded
+    [ ! -e {{ _sso_stray_certificate }} ] || echo stray
   register: __sso_running
   check_mode: false
   changed_when: false
@@ -75,13 +76,19 @@
   failed_when: false  # the next task reports what is missing
   vars: &formed
     _sso_faults: "{{ '_cluster.refusals.membership_errors' | holdfast.sso._decide(name=inventory_hostname, members=_sso_members, status=__sso_formed.stdout) }}"
-  when: not (ansible_check_mode and __sso_running.stdout not in ['', 'unguarded'])
+  when: not (ansible_check_mode and __sso_running.stdout_lines | difference(['unguarded', 'stray']))
 
 - name: Refuse a cluster that is not complete
   holdfast.sso.refuse:
     reasons: "{{ _sso_faults }}"
   vars: *formed
   when: __sso_formed is not skipped
+
+- name: Lock former members out of the quorum device
+  ansible.builtin.include_tasks: quorum_authority.yml
+  when:
+    - _sso_has_quorum_device and not ansible_check_mode
+    - "'stray' in _sso_members | map('extract', hostvars, ['__sso_running', 'stdout_lines']) | flatten"
 
 - name: Check that every member has the quorum device's vote
   ansible.builtin.include_tasks: quorum_vote.yml

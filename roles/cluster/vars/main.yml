@@ -44,3 +44,5 @@ _sso_cluster_errors: >-
        name=sso_cluster_name | string, token=sso_cluster_token | int, token_retransmits=_sso_token_retransmits,
        properties=sso_cluster_properties | holdfast.sso.as_dict, clock_tolerance=sso_cluster_clock_tolerance | int, config=_sso_corosync_config) }}
 _sso_cluster_guard: /usr/local/lib/holdfast/sso-cluster-guard
+# While this file exists, a host that is no member any more has a valid certificate for the quorum device.
+_sso_stray_certificate: /etc/corosync/holdfast-stray-certificate

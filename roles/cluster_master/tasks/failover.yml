@@ -4,7 +4,7 @@
   vars:
     _sso_failover: >-
       {{ '_cluster.master.judge_failover' | holdfast.sso._decide(
-           obstacles=__sso_failover.member.obstacles, has_changed_members=_sso_member_plan.steps | default([]) is truthy) }}
+           obstacles=__sso_failover.member.obstacles, has_changed_members=_sso_member_plan.is_changing | default(false)) }}
   block:
     - name: Wait until every member could take over
       holdfast.sso._cluster_info:

@@ -25,6 +25,14 @@
   changed_when: ansible_check_mode and _sso_rebuild.survivors is truthy
   run_once: true
 
+# The last member may still serve, with a quorum that a person has forced. So find these faults before it stops.
+- name: Install Corosync, Pacemaker and the fence agents
+  ansible.builtin.import_tasks: install.yml
+
+- name: Refuse a member whose fence device does not answer
+  ansible.builtin.import_tasks: fence_devices.yml
+  when: _sso_absent_programs | length == 0
+
 - name: Give up the old cluster
   when: inventory_hostname in _sso_rebuild.survivors and not ansible_check_mode
   block:
@@ -38,6 +46,13 @@
       vars:
         _sso_remaining: "{{ _sso_rebuild.survivors[inventory_hostname] }}"
       when: _sso_rebuild.survivors[inventory_hostname] is truthy
+
+    - name: Note that the lost members may have certificates for the quorum device
+      ansible.builtin.copy:
+        content: ""
+        dest: "{{ _sso_stray_certificate }}"
+        mode: "0644"
+      when: _sso_has_quorum_device
 
     - name: Forget the cluster
       ansible.builtin.import_tasks: members/forget.yml

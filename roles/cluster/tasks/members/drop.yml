@@ -13,6 +13,15 @@
       delegate_to: "{{ _sso_member_step.member }}"
       when: _sso_member_step.answers
 
+    - name: Note that the member keeps its certificate for the quorum device
+      ansible.builtin.copy:
+        content: ""
+        dest: "{{ _sso_stray_certificate }}"
+        mode: "0644"
+      delegate_to: "{{ item }}"
+      loop: "{{ _sso_member_step.others }}"
+      when: _sso_member_step.has_device and not _sso_member_step.answers
+
     - name: Tell the other members
       ansible.builtin.import_tasks: members/nodes.yml
 
