@@ -87,6 +87,11 @@ def count_votes(quorum: str, label: str) -> int:
     return int(match[1]) if match else 0
 
 
+def find_voteless(quorum: str) -> list[str]:
+    """The members that lack the vote of the quorum device: NV (no vote), or NR (its client is not registered)."""
+    return re.findall(r"^ *\d+ +\d+ +(?:N?A,NV,N?MW|NR) (\S+)", quorum, re.MULTILINE) if re.search(r"^Flags:.*Qdevice", quorum, re.MULTILINE) else []
+
+
 def find_promoted(status: ET.Element, clone: str) -> str:
     paths = (f"resources/clone[@id='{clone}']/resource[@role='{role}']/node" for role in ("Promoted", "Master"))
     return next((node.get("name", "") for path in paths for node in status.iterfind(path)), "")
@@ -200,6 +205,8 @@ class _View:
             yield Obstacle("fragile", "no other member could take over")
         elif count_votes(quorum, "Total votes") <= count_votes(quorum, "Quorum"):
             yield Obstacle("fragile", "the loss of a member would end the quorum: bring back or replace the missing member or quorum device")
+        elif voteless := ", ".join(find_voteless(quorum)):
+            yield Obstacle("fragile", f"{voteless} lacks the vote of the quorum device, and could not go on alone: see `corosync-qdevice-tool -s` there")
         elif self._database_size > 2 and (len(self.members) - 1) * 2 <= self._database_size:
             yield Obstacle("fragile", "the database has too few members for an election without its primary: run site.yml")
         for name in self.members if len(self.members) > 1 and not unfit else ():

@@ -35,6 +35,9 @@ HEALTHY = """<status>
 Quorate: Yes
 Total votes: 3
 Quorum: 2
+Flags: Quorate Qdevice
+         1          1    A,V,NMW a (local)
+         2          1    A,V,NMW b
 """
 
 
@@ -44,6 +47,8 @@ Quorum: 2
         ("", "", "", ""),
         ("Quorate: Yes", "Quorate: No", "quorum", "bc"),
         ("Total votes: 3", "Total votes: 2", "fragile", ""),
+        ("A,V,NMW b", "A,NV,NMW b", "fragile", ""),
+        ("A,V,NMW b", "NR b", "fragile", ""),
         ('role="Started"', 'role="Stopped"', "fragile", ""),
         ("<cluster_options", '<cluster_options maintenance-mode="true"', "paused", "bc"),
         ("<clone", '<clone managed="false"', "paused", "bc"),
