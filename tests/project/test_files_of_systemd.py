@@ -18,7 +18,9 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-OPENS_A_FILE = re.compile(r"\b(?:LoadCredential\w*|ImportCredential|EnvironmentFile|Standard(?:Input|Output|Error)|OpenFile|PIDFile|RootImage)=")
+OPENS_A_FILE = re.compile(
+    r"\b(?:LoadCredential\w*|ImportCredential|EnvironmentFile|Standard(?:Input|Output|Error)|OpenFile|PIDFile|RootImage)=(?!null|socket|journal)"
+)
 SOURCES = {
     str(path.relative_to(ROOT)): re.sub(r"(?m)^\s*[#;].*", "", path.read_text(encoding="utf-8"))
     for pattern in ("playbooks/*.yml", "roles/*/[dfhtv]*/**/*")

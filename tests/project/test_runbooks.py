@@ -30,7 +30,8 @@ def test_every_runbook_is_in_the_list_of_all_pages() -> None:
 
 def test_every_runbook_is_run_by_a_scenario() -> None:
     """`with runbook(PAGE)` fails unless the test runs every block of the page."""
-    sources = "".join(path.read_text() for path in PROJECT.glob("molecule/*/tests/test_runbooks.py"))
+    paths = [*PROJECT.glob("molecule/*/tests/test_runbooks.py"), PROJECT / "molecule/shared/support/members.py"]
+    sources = "".join(path.read_text() for path in paths)
     assert sorted(set(re.findall(r'(?:with|,) runbook\("([a-z-]+)"', sources))) == PAGES
 
 

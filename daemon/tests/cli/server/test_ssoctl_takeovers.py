@@ -43,6 +43,13 @@ def test_candidates_shows_why_a_server_cannot_take_over(fake: FakeSsod, ssoctl: 
     assert "its disk is full; it is not enrolled" in m3[2]
 
 
+def test_candidates_leaves_the_choice_to_a_cluster(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    fake.answers["GET /v1/master/candidates"] = CANDIDATES | {"managed_by": "cluster"}
+    output = ssoctl("master", "candidates").out
+    assert "the cluster chooses the next master" in output
+    assert "by itself" not in output
+
+
 def test_candidates_prints_a_common_reason_once(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/master/candidates"] = CANDIDATES | {"prevented": ["takeovers are paused"], "candidates": []}
     assert ssoctl("master", "candidates").out.splitlines() == [

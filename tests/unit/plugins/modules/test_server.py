@@ -126,7 +126,7 @@ def test_server_that_does_not_answer_cannot_become_the_master(rig: Rig, ssod: Fa
         ]
     }
     candidates = [{"name": name, "fit": True, "after": 10.0, "reasons": []} for name in ("m2", "m3")]
-    ssod.overrides["GET /v1/master/candidates"] = {"master": "m1", "epoch": 3, "prevented": [], "candidates": candidates}
+    ssod.overrides["GET /v1/master/candidates"] = {"master": "m1", "epoch": 3, "managed_by": "operator", "prevented": [], "candidates": candidates}
     lost, fit = rig.run("server_info", everywhere=True)["everywhere"]["candidates"]
     assert lost == {"name": "m2", "fit": False, "after": None, "reasons": ["it does not answer: no route to host"]}
     assert fit["fit"]

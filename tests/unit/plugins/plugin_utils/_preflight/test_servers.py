@@ -88,7 +88,7 @@ def test_removal_of_an_invalid_host_is_refused() -> None:
     assert "enrolled are m1, m2, s1" in only_error(remove(""))
     assert "x9 is neither enrolled nor in group sso_servers" in only_error(remove("x9"))
     assert "m1 is the master: make another server the master first" in only_error(remove("m1"))
-    assert "crm_node --force --remove s1" in only_error(remove("s1", groups={**GROUPS, "sso_cluster": ["s1"]}))
+    assert "ask them to take it off the cluster" in only_error(remove("s1", groups={**GROUPS, "sso_cluster": ["s1"]}))
     # A server that is no longer in the inventory is still enrolled.
     assert remove("s1", groups={"sso_servers": ["m1", "m2"]}) == []
 
