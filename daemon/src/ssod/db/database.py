@@ -190,7 +190,8 @@ class Database:
         if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCK_FAILURE_SQLSTATES:
             return TableLocked(
                 f"the SSO database is locked: {describe_database_error(error)}",
-                next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
+                next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE, a commit that waits for "
+                "a synchronous replica), then repeat this",
             )
         self._may_be_replaced = True
         lost = isinstance(error, DBAPIError) and error.connection_invalidated
