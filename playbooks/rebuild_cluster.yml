@@ -56,21 +56,13 @@
       when: sso_database_engine | default('postgresql') == 'postgresql' and not ansible_check_mode
 
 - name: Report
-  hosts: sso_cluster[0]
+  hosts: sso_servers
   strategy: linear
   gather_facts: false
   vars: *fast
   tasks:
     - name: Report
-      ansible.builtin.debug:
-        msg:
-          - the cluster is rebuilt, and every server refuses {{ _sso_lost_members | join(', ') }}
-          - "written back from the servers: {{ _sso_repairs | map(attribute='repaired') | flatten | join('; ') or 'nothing' }}"
-          - "known to be lost: {{ _sso_repairs[-1].lost | join('; ') or 'nothing' }}"
-          - "now: keep the lost members off, and run rotate_secret.yml unless their disks are destroyed. If you have clients, run site.yml"
-      when: _sso_repairs is defined
-
-    - name: Report that no member was left to give up
-      ansible.builtin.debug:
-        msg: none of {{ _sso_lost_members | join(', ') }} is a server of this environment, and the cluster has the members of the inventory
-      when: _sso_repairs is not defined and not ansible_check_mode
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: report_rebuild
+      when: not ansible_check_mode
