@@ -1,5 +1,5 @@
 ---
-- name: Check which data is here, and whether PostgreSQL runs
+- name: Check which data is here, and whether PostgreSQL runs  # noqa: risky-shell-pipe  awk ends at the first match
   ansible.builtin.shell: |
     cd {{ _sso_database_data }} || exit 0
     [ ! -e standby.signal ] || echo standby

@@ -1,6 +1,6 @@
 ---
 # Pacemaker stops first. It tells the others that it leaves, so they do not fence this host.
-- name: Stop the cluster on the member, now and at boot
+- name: Stop the cluster on the member, now and at boot  # noqa: risky-shell-pipe  the bars separate patterns
   ansible.builtin.shell: |
     for unit in pacemaker corosync-qdevice corosync; do
       case "$(systemctl is-enabled $unit.service 2>/dev/null) $(systemctl is-active $unit.service)" in
