@@ -102,7 +102,7 @@ _lint() {
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
   shellcheck -x scripts/reference scripts/demo scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
   shellcheck -e SC1091 roles/cluster_master/files/sso-master  # it sources a file that exists only on cluster hosts
-  shellcheck roles/database_cluster/files/sso-database roles/server/files/install-ssod
+  shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database roles/server/files/install-ssod
   _ruff
   for python in "${PYTHONS[@]}"; do (use "$python"; _mypy); done
   yamllint -s .

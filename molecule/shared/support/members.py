@@ -10,6 +10,7 @@ from contextlib import contextmanager
 import yaml
 
 from .cluster import Cluster
+from .environment import Environment
 from .probes import SLOW_PERIOD, count_lost_values, running_probes
 from .report import Report
 from .runbooks import runbook
@@ -67,15 +68,30 @@ def assert_no_trace(cluster: Cluster, host: str, members: Sequence[str]) -> None
         assert [line for line in lines if host in line] == []
 
 
-def assert_stay_out(cluster: Cluster, *hosts: str) -> None:
-    """Boot members that were removed while they were off."""
-    env, began = cluster.env, time.time()
-    master = env.master()
+def boot_with_late_network(env: Environment, hosts: Sequence[str]) -> None:
+    """The hosts get their network only when their boot has ended."""
+
+    def count_boots(host: str) -> int:
+        return (env.state / "hosts" / host / "console.log").read_bytes().count(b"Multi-User System")
+
+    before = {host: count_boots(host) for host in hosts}
     for host in hosts:
         env.power("on", host, "--no-wait")
+        env.power("cut", host)
+    wait_for(lambda: all(count_boots(host) > before[host] for host in hosts), "the hosts have booted")
     for host in hosts:
-        wait_for(lambda host=host: "must not run the cluster" in env.ssh(host, "journalctl --boot -u corosync", check=False), f"{host} refuses its cluster")
-        assert env.ssh(host, "pgrep --exact 'corosync|pacemakerd|postgres'", check=False) == ""
+        env.power("join", host)
+
+
+def assert_stay_out(cluster: Cluster, *hosts: str) -> None:
+    """Boot members that were removed while they were off. They cannot know that when Corosync starts."""
+    env, began = cluster.env, time.time()
+    master, has_stopped = env.master(), "test -e /etc/corosync/holdfast-removed && ! pgrep --exact corosync >/dev/null && echo yes"
+    boot_with_late_network(env, hosts)
+    for host in hosts:
+        wait_for(lambda host=host: env.ssh(host, has_stopped, check=False), f"{host} stops its cluster")
+        assert env.ssh(host, "systemctl show --value --property ExecMainStartTimestampMonotonic pacemaker") == "0\n"
+        assert env.ssh(host, "systemctl start corosync 2>/dev/null; pgrep --exact 'corosync|pacemakerd|postgres'", check=False) == ""
         assert env.server(host)["mastership"] == "passive"
     assert cluster.master_and_standby()[0] == master
     assert cluster.fence_actions(began) == []

@@ -15,11 +15,12 @@
       register: __sso_removed
       changed_when: __sso_removed.stdout != ''
 
-- name: Make the directory for additions to the unit
+- name: Make the directories for additions to the units
   ansible.builtin.file:
-    path: /etc/systemd/system/corosync.service.d
+    path: /etc/systemd/system/{{ item }}.service.d
     state: directory
     mode: "0755"
+  loop: [corosync, pacemaker]
 
 - name: Install the program that keeps a removed server out of the cluster
   ansible.builtin.copy:
@@ -32,6 +33,15 @@
   ansible.builtin.copy:
     src: sso-cluster-guard.service
     dest: /etc/systemd/system/
+    mode: "0644"
+
+- name: Make Pacemaker ask that program at boot
+  ansible.builtin.copy:
+    content: |
+      # Managed by Ansible.
+      [Service]
+      ExecCondition=/bin/sh -c '[ ! -x {{ _sso_cluster_guard }} ] || {{ _sso_cluster_guard }} --may-start'
+    dest: /etc/systemd/system/pacemaker.service.d/holdfast.conf
     mode: "0644"
 
 - name: Make Corosync ask that program, and record the configuration that it was started with

@@ -7,6 +7,7 @@
       [ ! -e $place ] || find $place -type f -exec shred --iterations=1 --remove=unlink {} +
     done
     rm -f {{ _sso_cluster_guard }} /etc/systemd/system/sso-cluster-guard.service /etc/systemd/system/corosync.service.d/holdfast.conf
+    rm -f /etc/systemd/system/pacemaker.service.d/holdfast.conf /etc/corosync/holdfast-removed
     systemctl daemon-reload
     rm -f {{ _sso_corosync_config }}
     sync --file-system /etc /var/lib
