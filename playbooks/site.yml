@@ -81,6 +81,18 @@
         name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
       when: not (sso_topology | default('standby_promotion') == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
 
+- name: Give a rebuilt cluster its master
+  hosts: "{{ 'sso_cluster' if _sso_lost_members is defined else '!all' }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars: *fast
+  tasks:
+    - name: Give a rebuilt cluster its master
+      ansible.builtin.include_role:
+        name: holdfast.sso.cluster_master
+        tasks_from: first_master
+
 - name: Run the SSO servers
   hosts: sso_servers
   become: true

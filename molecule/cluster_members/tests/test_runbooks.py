@@ -90,6 +90,7 @@ def test_retired_member_comes_back_under_its_name(env: Environment, cluster: Clu
 def test_cluster_without_most_members_is_refused_and_then_rebuilt(env: Environment, cluster: Cluster, report: Report) -> None:
     master, last = cluster.master_and_standby()
     lost = sorted(cluster.others(last))
+    env.ssh("s1", "sed -i 's/^refresh_interval = .*/refresh_interval = 29/' /etc/ssod/ssod.toml && systemctl restart ssod")  # the rebuild must restart it
     create_application(env, master)
     store(env, master, "replicated", "to all")
     wait_for(lambda: env.sql(master, "SELECT bool_and(flush_lsn >= pg_current_wal_flush_lsn()) FROM pg_stat_replication") == "t", "all members have it")

@@ -200,7 +200,7 @@ class _View:
     def weaknesses(self, quorum: str, unfit: set[str]) -> t.Iterator[Obstacle]:
         active = find_promoted(self.status, MASTER_CLONE)
         if MASTER_CLONE not in self.resources:
-            yield Obstacle("fragile", "the cluster does not manage the master: run site.yml")
+            yield Obstacle("fragile", "the cluster does not manage the master: run site.yml, or complete rebuild_cluster.yml", resource=MASTER_CLONE)
         elif not set(self.members) - unfit - {active}:
             yield Obstacle("fragile", "no other member could take over")
         elif count_votes(quorum, "Total votes") <= count_votes(quorum, "Quorum"):

@@ -49,6 +49,12 @@ def plan_rebuild(rebuild: Rebuild) -> dict[str, t.Any]:
     return {"errors": errors, "survivors": {name: host.database if rebuild.runs_database else {} for name, host in survivors.items()}}
 
 
+def list_running_members(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:
+    """The hosts whose ssod ran as a member's when the run began. Their status is in the variable `__sso_info`."""
+    servers = {name: hostvars[name].get("__sso_info", {}).get("server", {}) for name in members}
+    return [name for name, server in servers.items() if server.get("managed_by") == "cluster" and server.get("may_become_master")]
+
+
 def _survivor_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
     nodes = {name for host in survivors.values() for name in host.nodes}
     absent = sorted(nodes - set(survivors))

@@ -50,6 +50,7 @@ Flags: Quorate Qdevice
         ("A,V,NMW b", "A,NV,NMW b", "fragile", ""),
         ("A,V,NMW b", "NR b", "fragile", ""),
         ('role="Started"', 'role="Stopped"', "fragile", ""),
+        ('id="sso-master-clone">', 'id="other">', "fragile", "bc"),
         ("<cluster_options", '<cluster_options maintenance-mode="true"', "paused", "bc"),
         ("<clone", '<clone managed="false"', "paused", "bc"),
         ("<clone", '<clone target_role="Stopped"', "paused", "bc"),

@@ -12,7 +12,7 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import parse_nodes, with_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.plan import Inventory, plan_members, plan_removal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.rebuild import Rebuild, plan_rebuild
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.rebuild import Rebuild, list_running_members, plan_rebuild
 
 Fields = dict[str, t.Any]
 Hosts = dict[str, Fields]
@@ -145,6 +145,11 @@ def test_rebuild_gives_up_the_old_cluster_only_once() -> None:
     first, second = rebuild("bc", "ade", cluster("abc", "a")), rebuild("bc", "ade", cluster("ade"))
     assert (first["errors"], list(first["survivors"])) == ([], ["a"])
     assert second == {"errors": [], "survivors": {}}
+
+
+def test_first_master_of_a_rebuild_is_neither_a_new_host_nor_a_plain_server() -> None:
+    hostvars = {name: {"__sso_info": {"server": {"managed_by": "cluster", "may_become_master": name == "a"}}} for name in "as"}
+    assert list_running_members(members=list("ads"), hostvars=hostvars | {"d": {"__sso_info": {}}}) == ["a"]
 
 
 def test_members_keep_their_ids_and_their_key() -> None:
