@@ -56,7 +56,8 @@ def test_delivered_credentials_are_below_etc() -> None:
 
 
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
-    assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1, "roles/server/tasks/sealing/try_unit.yml": 1}
+    others = {"roles/server/tasks/sealing/try_unit.yml": 1, "roles/cluster/files/sso-cluster-guard": 1}
+    assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1, **others}
 
 
 def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_program_of_usr() -> None:
