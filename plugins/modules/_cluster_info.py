@@ -132,6 +132,7 @@ def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         "author": author,
         "config": config,
         "has_resources": "<primitive " in cib or "<bundle " in cib,
+        "given_up": read_text("/etc/corosync/holdfast-rebuild"),
         "clock": clock,
         "loaded": loaded,
         "joined": joined,

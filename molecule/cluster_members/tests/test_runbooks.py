@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import time
+from contextlib import closing
 
 import pytest
 from support import faults
 from support.cluster import Cluster
 from support.environment import Environment
+from support.interrupts import kill_until_it_finishes
 from support.members import (
     assert_no_trace,
     assert_stay_out,
@@ -115,6 +117,10 @@ def test_cluster_without_most_members_is_refused_and_then_rebuilt(env: Environme
     before, began = node_list(env, last), time.time()
     assert f"with the data of {last}" in env.run_playbook("rebuild_cluster", "--check", "-e", json.dumps({"sso_lost_members": lost})).text
     assert node_list(env, last) == before
+
+    with closing(kill_until_it_finishes(env, "rebuild_cluster", "-e", f"sso_lost_members={','.join(lost)}")) as kills:
+        next(kills)
+    assert "a rebuild of the cluster is not complete" in env.run_failing_playbook("site").text
 
     with runbook("cluster-rebuild", env, report) as book:
         book.run(last, NAME=",".join(lost))

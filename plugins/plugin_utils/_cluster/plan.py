@@ -78,6 +78,8 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
         errors = [*_stopped_cluster_errors(inventory, hosts), *silent]
     elif not (errors := silent or running.split_errors()):
         errors, steps = _plan_changes(inventory, running, nodes)
+    if begun := {host.given_up for host in hosts.values()} - {"", ",".join(sorted(inventory.lost))}:
+        errors = [f"a rebuild of the cluster is not complete: run rebuild_cluster.yml -e sso_lost_members={min(begun)}"]
     is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
     return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
 

@@ -28,6 +28,7 @@ class Host:
     author: str = "none"  # of corosync.conf: none, package, ours or other
     config: str = ""  # that file, if it is ours
     has_resources: bool = False  # in Pacemaker's file on the disk
+    given_up: str = ""  # the lost members of a rebuild that is not complete, as in sso_lost_members
     clock: int = 0  # seconds ahead of the control node
     # From the running Corosync: the nodes that it knows, and those that it sees.
     loaded: t.Sequence[str] = ()

@@ -36,3 +36,9 @@
   vars:
     _sso_revoked_certificates: "{{ __sso_departed.results | map(attribute='server.revoked') | flatten }}"
   when: sso_database_engine == 'postgresql' and _sso_revoked_certificates | length > 0
+
+- name: Record that the rebuild is complete
+  ansible.builtin.file:
+    path: /etc/corosync/holdfast-rebuild
+    state: absent
+  when: "'sso_cluster' in group_names"

@@ -54,5 +54,12 @@
         mode: "0644"
       when: _sso_has_quorum_device
 
+    # Without this note, site.yml would form the new cluster too, but would neither repair the database nor lock the lost members out.
+    - name: Note that the rebuild has begun
+      ansible.builtin.copy:
+        content: "{{ _sso_lost_members | sort | join(',') }}"
+        dest: /etc/corosync/holdfast-rebuild
+        mode: "0644"
+
     - name: Forget the cluster
       ansible.builtin.import_tasks: members/forget.yml

@@ -95,6 +95,7 @@ REFUSALS = {
     "cluster of a, b, c has no quorum": lambda: site("abc", cluster("abc", "a")),
     "second cluster": lambda: site("def", {}),
     "two clusters": lambda: site("ade", cluster("ade") | cluster("abc", "bc")),
+    "run rebuild_cluster.yml -e sso_lost_members=b,c": lambda: site("ade", {"a": {"given_up": "b,c"}}, enrolled=""),
     "a still runs": lambda: site("bc", cluster("abc")),
     "c is a member that may only be off": lambda: site("abd", cluster("abc", "ab")),
     "may only be off, and is not": lambda: site("abd", cluster("abc", "ab"), enrolled=""),
