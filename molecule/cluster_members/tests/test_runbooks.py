@@ -56,7 +56,7 @@ def test_active_member_becomes_a_plain_server_beside_a_quorum_device(env: Enviro
         env.run_playbook(*removal("c4"))
         assert_no_trace(cluster, "c4", others)
         assert env.sql(others[0], "SELECT count(*) FROM pg_replication_slots") == "0"
-        assert env.ssh("c4", "find /etc/corosync /var/lib/pacemaker -name authkey -o -name 'cib*.*' -o -name 'pe-*'") == ""
+        assert env.ssh("c4", "find /etc/corosync /var/l*/pacemaker -name authkey -o -name 'cib*.*' -o -name 'pe-*' -o -name '*.log*'") == ""
         assert "would end the quorum" in env.ssh(others[0], "ssoctl check-health", check=False)
         assert "would have no quorum" in env.run_failing_playbook(*removal(others[0])).text
         env.run_playbook("site")

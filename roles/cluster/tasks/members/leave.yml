@@ -14,5 +14,11 @@
     cmd: "{ [ ! -e /etc/postgresql/tls/server.key ] || shred --remove /etc/postgresql/tls/server.key; } && rm /etc/holdfast/sso-database.json"
     removes: /etc/holdfast/sso-database.json
 
+# It has the passwords of the fence devices. The journal keeps Pacemaker's notices and errors.
+- name: Delete the detailed log of Pacemaker on the member
+  ansible.builtin.command:
+    argv: [find, /var/log/pacemaker, -type, f, -exec, shred, --iterations=1, --remove=unlink, "{}", +]
+    removes: /var/log/pacemaker/*.log*
+
 - name: Forget the cluster
   ansible.builtin.import_tasks: members/forget.yml
