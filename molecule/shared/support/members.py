@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import subprocess
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -69,16 +70,18 @@ def assert_no_trace(cluster: Cluster, host: str, members: Sequence[str]) -> None
 
 
 def boot_with_late_network(env: Environment, hosts: Sequence[str]) -> None:
-    """The hosts get their network only when their boot has ended."""
+    """The hosts get their network only when their boot has come as far as Pacemaker."""
+    began = time.time()
 
-    def count_boots(host: str) -> int:
-        return (env.state / "hosts" / host / "console.log").read_bytes().count(b"Multi-User System")
+    def has_reached_pacemaker(host: str) -> bool:
+        journal = env.state / "hosts" / host / "root/var/log/journal"
+        command = ["journalctl", "--quiet", f"--directory={journal}", f"--since=@{began:.3f}", "--unit=pacemaker"]
+        return bool(subprocess.run(command, check=False, capture_output=True).stdout)
 
-    before = {host: count_boots(host) for host in hosts}
     for host in hosts:
         env.power("on", host, "--no-wait")
         env.power("cut", host)
-    wait_for(lambda: all(count_boots(host) > before[host] for host in hosts), "the hosts have booted")
+    wait_for(lambda: all(map(has_reached_pacemaker, hosts)), "the hosts have booted")
     for host in hosts:
         env.power("join", host)
 
