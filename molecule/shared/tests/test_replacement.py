@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 from support.cluster import Cluster
 from support.environment import Environment
@@ -16,8 +18,9 @@ pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 def test_dead_member_is_replaced(env: Environment, cluster: Cluster, report: Report) -> None:
     """The dead member then runs its cluster during the next tests, as one without the guard would."""
     dead = replace_dead_master(cluster, report, "c3")
+    log = f"journalctl --since @{time.time():.0f} -u corosync-qnetd"
     env.ssh(dead, "rm /usr/local/lib/holdfast/sso-cluster-guard && systemctl reset-failed && systemctl start corosync-qdevice pacemaker")
-    wait_for(lambda: "certificate" in env.ssh(dead, "journalctl --boot -u corosync-qdevice").lower(), "the quorum device and it distrust each other")
+    wait_for(lambda: "certificate" in env.ssh("q1", log), "the quorum device and it distrust each other")
     assert env.address(dead) + ":" not in env.ssh("q1", "corosync-qnetd-tool -l")
 
 
