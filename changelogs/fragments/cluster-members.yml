@@ -3,7 +3,9 @@ minor_changes:
   - remove_server - takes a member out of a cluster that Holdfast manages, without fencing. ``site.yml`` adds the new one.
   - rebuild_cluster - this new playbook forms a new cluster from the last member, if most are gone for good.
   - status and ssoctl - ``status.yml``, ``ssoctl status`` and ``ssoctl check-health`` warn if the cluster would not fail over.
+  - cluster - a member that boots starts Pacemaker only with a quorum, and not at all if it was removed meanwhile.
 bugfixes:
+  - restore_database - the report names a server that did not answer, and may have newer values.
   - site - refuses to change a cluster without a quorum, or to drop a member that runs or may only be off. That could split the cluster.
   - site - a new member of a database cluster gets a copy from the primary. The run no longer hangs there.
   - site - fails if a member of the cluster could not take over.
