@@ -27,6 +27,7 @@ VALUES = {
     **dict.fromkeys(("sso_application", "sso_prefix", "sso_program"), "billing"),
     "sso_ca_to": "trust",
     "sso_entry": "billing/main",
+    "sso_lost_members": "c1,c2",
     "sso_removed_client": "web1",
     "sso_rotate": "no",
 }
@@ -125,6 +126,7 @@ def test_missing_variable_is_named(node: ControlNode, playbook: str, missing: st
         ("change_password", "-i env --limit m1", "--limit leaves out the control node"),
         ("drill", "-i env -e sso_drill_host=bd1", "sso_drill_host is bd1"),
         ("event_listener", "-i env", "no host is in group sso_event_listener"),
+        ("rebuild_cluster", "-i env", "no host is in group sso_cluster"),
         ("remove_cluster_master", "-i env", "no host is in group sso_cluster"),
     ],
 )
@@ -143,8 +145,8 @@ def test_run_without_any_task_is_refused(node: ControlNode, options: str, cause:
     assert cause in node.refusal(f"holdfast.sso.status {options}", expected_code=4)
 
 
-# issue_certificate needs no host, and status only reports. The sample inventory has no host for the other two.
-@pytest.mark.parametrize("playbook", sorted(set(PLAYBOOKS) - {"issue_certificate", "status", "event_listener", "remove_cluster_master"}))
+# issue_certificate needs no host, and status only reports. The sample inventory has no host for the others.
+@pytest.mark.parametrize("playbook", sorted(set(PLAYBOOKS) - {"issue_certificate", "status", "event_listener", "rebuild_cluster", "remove_cluster_master"}))
 def test_complete_command_passes_the_guard_and_fails_if_no_host_answers(node: ControlNode, playbook: str) -> None:
     code, printed = node.run(f"{command_for(playbook)} -i env")
     assert code in (2, 4) and node.has_connected, printed
