@@ -52,6 +52,8 @@ def with_secret(database: Database) -> Database:
 def repository(with_secret: Database) -> ApplicationRepository:
     created = ApplicationRepository(with_secret)
     created.put(SFTP, None)
+    with with_secret.transaction() as connection:  # as a release before 0.4.0 has stored it
+        connection.execute(text("UPDATE application SET created_at = NULL"))
     return created
 
 
@@ -68,6 +70,13 @@ def test_application_is_stored_unchanged(repository: ApplicationRepository) -> N
     """Every part is stored, and the first version is 1."""
     assert repository.get("sftp") == SFTP
     assert repository.list_all() == [SFTP]
+
+
+def test_each_creation_gives_another_identity_and_a_change_keeps_it(repository: ApplicationRepository) -> None:
+    first = repository.put(SFTP._replace(name="new"), 0).created_at
+    assert repository.put(SFTP._replace(name="new", contact="x"), None).created_at == first < 0
+    repository.delete("new", with_data=True)
+    assert repository.put(SFTP._replace(name="new"), 0).created_at > 0
 
 
 def test_only_a_real_change_increases_the_version(repository: ApplicationRepository) -> None:

@@ -17,7 +17,7 @@ from ssod.common.change_feed import ChangeFeed
 from ssod.db.changes import Change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
 
-KEY: Key = ("app", ("in",))
+KEY: Key = ("app", ("in",), None)
 CHANGE = Change("config", "app", "in")
 # The size of a cached value with one name, without the value's own bytes.
 COST = CACHE_ENTRY_OVERHEAD_BYTES + CACHE_BYTES_PER_KEY_NAME
@@ -128,7 +128,7 @@ async def test_value_with_several_names_is_read_again_if_any_name_changes() -> N
     """The application of this value is known only after reading. So a change to the name in any application counts."""
     store = Store()
     store.feed.mark_connected()
-    key: Key = ("", ("a", "b"))
+    key: Key = ("", ("a", "b"), None)
     store.values[key] = b"1"
     for name in key[1]:
         await store.read(key)
@@ -201,7 +201,7 @@ async def test_cached_values_are_served_with_their_age_while_the_database_is_los
     assert await store.read() == (b"1", until)
     assert store.asked == asked
     with pytest.raises(DatabaseUnavailable):
-        await store.read(("app", ("unread",)))
+        await store.read(("app", ("unread",), None))
 
 
 @async_test
@@ -238,7 +238,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
     async def scenario() -> None:
         store = Store(count, room)
         store.feed.mark_connected()
-        keys: list[Key] = [("app", (name,)) for name in "abc"]
+        keys: list[Key] = [("app", (name,), None) for name in "abc"]
         for key in keys[:2]:
             store.values[key] = b"x"
             await store.read(key)
@@ -256,7 +256,7 @@ async def test_value_larger_than_the_cache_is_returned_but_not_cached() -> None:
     store = Store(room=COST + 10)
     store.feed.mark_connected()
     await store.read()
-    large: Key = ("app", ("large",))
+    large: Key = ("app", ("large",), None)
     store.values[large] = b"x" * 11
     assert await store.read(large) == (b"x" * 11, None)
     assert (store.cache.get_fresh(large), store.cache.get_fresh(KEY)) == (None, b"1")
@@ -268,7 +268,7 @@ async def test_names_in_a_key_count_toward_the_size_of_the_cache() -> None:
     store = Store(room=CACHE_ENTRY_OVERHEAD_BYTES + 100 * CACHE_BYTES_PER_KEY_NAME)
     store.feed.mark_connected()
     for number, kept in ((100, b""), (101, None)):
-        key: Key = ("app", tuple(map(str, range(number))))
+        key: Key = ("app", tuple(map(str, range(number))), None)
         store.values[key] = b""
         assert await store.read(key) == (b"", None)
         assert store.cache.get_fresh(key) == kept

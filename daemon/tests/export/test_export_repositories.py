@@ -165,7 +165,7 @@ def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: in
             mine.update(theirs) if isinstance(mine, dict) else mine.extend(theirs)  # type: ignore[attr-defined]
         if after is None:
             break
-    assert found == desired
+    assert found._replace(applications=[each._replace(created_at=0) for each in found.applications]) == desired
 
 
 def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:

@@ -8,13 +8,23 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from history_fixtures import OWNER, USER, OnServers, caller, config, now, read, roll_back, write
 from simulation import ADMIN, START_TIME, Host
+from sqlalchemy import text
 
 from ssod.core.field_dates import Dates, FieldDate
 from ssod.core.generation import GenerationRule
 from ssod.core.pending import Claimant
 from ssod.core.restore import TARGET_STAYS
 from ssod.db.records import BackupRecord
-from ssod.errors import ConfigNotFound, InvalidValue, PendingClaimed, PendingExists, PendingNotFound, VersionConflict
+from ssod.errors import (
+    ConfigNotFound,
+    Forbidden,
+    InvalidValue,
+    PendingClaimed,
+    PendingExists,
+    PendingNotFound,
+    RowNotTrusted,
+    VersionConflict,
+)
 from ssod.pending.repository import ConfigKey
 
 DB, PERSON, OLD = ConfigKey("store", "db"), Claimant(), {"host": "h", "password": "old"}
@@ -47,6 +57,64 @@ def test_value_becomes_current_only_when_it_is_activated_and_is_never_used_again
             await activate(m1)
         await m1.pending.discard(OWNER, DB, PERSON, dry_run=False)
         assert await stage(m1) != first
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("name", ["db", "db.next"])
+def test_forged_row_is_neither_staged_nor_activated(on_servers: OnServers, name: str) -> None:
+    async def scenario(m1: Host, _s1: Host) -> None:
+        await write(m1, "db", OLD)
+        if name == "db.next":
+            await stage(m1)
+        with m1.database.transaction() as connection:
+            connection.execute(text("UPDATE config SET signature = NULL WHERE name = :name"), {"name": name})
+        with pytest.raises(RowNotTrusted):
+            await (activate(m1) if name == "db.next" else stage(m1))
+
+    on_servers(scenario)
+
+
+def test_user_of_the_application_can_take_no_step(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _s1: Host) -> None:
+        await write(m1, "db", OLD)
+        await stage(m1)
+        for step in (
+            m1.pending.get(USER, DB),
+            m1.pending.find_copies(USER, DB),
+            m1.pending.stage(USER, DB, {"password": "mine"}, {}, {}, None, dry_run=True),
+            m1.pending.claim(USER, DB, "run", force=True, dry_run=False),
+            m1.pending.activate(USER, DB, PERSON, None, dry_run=False),
+            m1.pending.discard(USER, DB, PERSON, dry_run=False),
+        ):
+            with pytest.raises(Forbidden):
+                await step
+
+    on_servers(scenario)
+
+
+def test_claim_of_a_run_stops_a_person_and_another_run(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _s1: Host) -> None:
+        await write(m1, "db", OLD)
+        await stage(m1, "run")
+        for claimant in (PERSON, Claimant("other")):
+            for step in (activate(m1, claimant), m1.pending.discard(OWNER, DB, claimant, dry_run=False)):
+                with pytest.raises(PendingClaimed):
+                    await step
+
+    on_servers(scenario)
+
+
+def test_application_rollback_does_not_replace_a_pending_value_with_an_earlier_one(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _s1: Host) -> None:
+        await write(m1, "db", OLD)
+        await stage(m1)
+        before = now()
+        await m1.pending.discard(OWNER, DB, PERSON, dry_run=False)
+        assert [each.step.action for each in (await roll_back(m1, "store", before)).entries] == ["skip"]
+        password = await stage(m1, "run")
+        assert [each.step.action for each in (await roll_back(m1, "store", before)).entries] == ["skip"]
+        assert await read(m1, "db.next") == (2, OLD | {"password": password})
 
     on_servers(scenario)
 

@@ -11,7 +11,7 @@ from offline_fixtures import Site, password, unit_password
 from simulation import ADMIN
 from timeline import Snapshot
 
-from ssod.core.local_copy import NewerRowsChoice
+from ssod.core.newest import NewerRowsChoice
 from ssod.db.records import UnitCredential
 from ssod.errors import NotMaster
 from ssod.schemas.applications import Field
@@ -27,13 +27,14 @@ async def go_back(site: Site, snapshot: Snapshot) -> None:
     await site.bring_database_back()
 
 
-async def repair(site: Site, choice: NewerRowsChoice, *, dry_run: bool = False) -> NewerRows:
+async def repair(site: Site, choice: NewerRowsChoice | None, *, dry_run: bool = False) -> NewerRows:
     result = await site["m1"].repair.repair(ADMIN, dry_run=dry_run, newer_rows=choice)
     await site.catch_up()
     return result.newer
 
 
-def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_site: OnSite) -> None:
+@pytest.mark.parametrize("source", ["all servers", "a server of 0.3.0"])
+def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_site: OnSite, source: str) -> None:
     async def scenario(site: Site) -> None:
         m1 = site["m1"]
         for name in ("db", "gone"):
@@ -47,7 +48,16 @@ def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_si
         await m1.config_writer.delete(OWNER, "store", "gone", dry_run=False)
         await m1.unit_credentials.put_grant(ADMIN, UnitCredential("app.service", "pw", "store", "made", "password"), dry_run=False)
         m1.access_repository.replace_role_members("sso_auditor", ["user:aud"])
-        await go_back(site, snapshot)
+        if source == "all servers":
+            await go_back(site, snapshot)
+        else:
+            await site.catch_up()
+            site.world.network.without_states |= {"m2", "s1"}
+            site.cut_off("m2")
+            site.stop("m1")
+            site.copy_path("m1").unlink()
+            site.replace_database(snapshot)
+            await site.start("m1")
         expected = NewerRows(
             rows=[
                 "role member sso_auditor/user:aud",
@@ -62,6 +72,7 @@ def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_si
         for choice, dry_run in (("restore", True), ("restore", False)):
             found = await repair(site, choice, dry_run=dry_run)
             assert (sorted(found.rows), found.deleted, found.skipped) == (sorted(expected.rows), expected.deleted, [])
+        await site.bring_database_back()
         for host in site.running.values():
             assert (await password(host, call=caller("user:bob")), await unit_password(host)) == ("new", "made")
             assert host.copy.counts.newer == 0
@@ -74,14 +85,15 @@ def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_si
     on_site(scenario)
 
 
-def test_older_value_is_refused_even_after_a_restart_and_the_newer_one_waits_for_a_decision(on_site: OnSite) -> None:
+def test_newer_value_is_served_even_after_a_restart_until_somebody_decides(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         await write(site["m1"], "db", {"password": "old"})
         snapshot = site.snapshot()
         await write(site["m1"], "db", {"password": "new"})
         await go_back(site, snapshot)
         await write(site["m1"], "after", {"password": "after"})
-        assert await password(await site.start("m2")) == "RowNotTrusted"
+        assert (await repair(site, None)).rows == ["configuration store/db"]
+        assert await password(await site.start("m2")) == "new"
         for _ in range(2):
             assert (await repair(site, "keep")).rows == ["configuration store/db"]
             assert (await password(site["m2"]), site["m2"].copy.counts.newer) == ("old", 1)
@@ -164,7 +176,8 @@ def test_nothing_crosses_between_applications_with_the_same_name(on_site: OnSite
         await site.bring_database_back()
         await site.start("m1")
         found = await repair(site, "restore")
-        assert (found.rows, len(found.skipped)) == ([], 2)
-        assert site.sql("SELECT name FROM config") == [("first",)]
+        assert (len(found.rows), found.skipped) == (2, [])
+        assert [await password(site["m1"], name, bob) for name in ("first", "second")] == ["ConfigNotFound", "of bob"]
+        assert site.sql("SELECT name FROM old_version WHERE kind = 'config'") == [("first",)]
 
     on_site(scenario)

@@ -20,7 +20,7 @@ from ssod.core.rights import RowId, Signature
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.signing.tables import ROLE_MEMBERS, SERVERS, SignedTable
-from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, Forbidden, InvalidValue, NoKeyring, SsoDisabled
+from ssod.errors import DatabaseRolledBack, Forbidden, InvalidValue, NoKeyring, SsoDisabled
 from ssod.recovery.repository import RecoveryRepository
 from ssod.schemas.applications import Field
 
@@ -146,7 +146,7 @@ def test_a_withdrawal_counts_although_the_rights_cannot_be_read(run: Run) -> Non
         await m1.rights_monitor.apply_news()
         await s1.ha.fetcher.refresh()
         await s1.rights_monitor.apply_news()
-        with pytest.raises(DatabaseUnavailable):
+        with pytest.raises(Forbidden):
             await read_value(s1, BOB)
         assert not s1.authorizer.has_right(BOB.caller, "manage secret", None)
         assert s1.policy.cached_application("erp") is not None

@@ -12,6 +12,7 @@ from timeline import Timeline
 
 from ssod.applications.plan import ApplicationSpec
 from ssod.core.ha.ledger import Ledger
+from ssod.core.rights import Withdrawal
 from ssod.errors import NoKeyring, SsoDisabled
 from ssod.history.repository import Entry
 from ssod.mappings.service import MappingSpec
@@ -23,11 +24,13 @@ def test_each_kind_of_withdrawn_right_is_dropped_from_memory(run: Run) -> None:
         await fill(m1)
         await put_application(m1, "third", "user:ann")
         authorizer, policy = m1.authorizer, m1.policy
-        policy.drop_withdrawn(["application/store/enabled", "application/erp", "application/third/users/user:bob"])
-        policy.drop_withdrawn(["application/unknown"])
-        assert [name for name in ("store", "erp", "third") if policy.cached_application(name)] == ["third"]
+        now, earlier = Withdrawal(2**62, True), Withdrawal(1, True)
+        rights = ["application/store/enabled", "application/erp", "application/third/users/user:bob", "application/unknown"]
+        policy.apply_withdrawals(dict.fromkeys(rights, now) | {"application/third": earlier})
+        found = [policy.cached_application(name) for name in ("store", "erp", "third")]
+        assert [(each.enabled, bool(each.users)) for each in found if each] == [(False, True), (False, False), (True, True)]
         authorizer.require_sso_enabled()
-        policy.drop_withdrawn(["environment/1"])
+        policy.apply_withdrawals({"environment/1": now})
         with pytest.raises(SsoDisabled):
             authorizer.require_sso_enabled()
 

@@ -322,11 +322,12 @@ def more_days_for_deleted_entries(scene: Scene) -> Edit:
 @case("change", "application.created_at")
 def application_that_claims_the_history_of_an_earlier_one(scene: Scene) -> Edit:
     app = App(scene)
+    earlier = next(row["created_at"] for table, row in app.rows() if table == "application")
     app.delete()
     app.put(administrators=[MALLORY])
     with scene.editing() as sql:  # these records tell the two applications apart too, but nobody signs them
         sql.delete("history", application=app.name, kind="application")
-    return changed(app, app.shows("config/in/versions/1?reveal=true"), created_at=None)
+    return changed(app, app.shows("config/in/versions/1?reveal=true"), created_at=earlier)
 
 
 @case("restore", "application")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from history_fixtures import USER, caller, define
 from simulation import Host, World
-from timeline import Timeline, drain
+from timeline import Snapshot, Timeline, drain
 
 from ssod.common.ports import Call
 from ssod.db.changes import Change, TransactionChanges
@@ -24,6 +24,7 @@ class Site(Timeline):
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.is_database_lost = False
+        self._cut_off: set[str] = set()
         self._changes: list[Change] = []
 
     def __getitem__(self, name: str) -> Host:
@@ -40,8 +41,8 @@ class Site(Timeline):
             self._changes += announced.changes
 
         host.database.subscribe_to_commits(on_commit)
-        host.database.lost = self.is_database_lost
-        if not self.is_database_lost:
+        host.database.lost = self.is_database_lost or host.node.state.server in self._cut_off
+        if not host.database.lost:
             host.feed.mark_connected()
 
     def notify(self) -> None:
@@ -86,10 +87,29 @@ class Site(Timeline):
 
     async def bring_database_back(self) -> None:
         self.is_database_lost = False
+        self._cut_off.clear()
         for host in self.running.values():
             host.database.lost = False
-            host.feed.mark_connected()
+        self.reconnect()
         await self.catch_up()
+
+    def cut_off(self, name: str) -> None:
+        """Only this server loses the database, until `bring_database_back`."""
+        self._cut_off.add(name)
+        if name in self.running:
+            self[name].database.lost = True
+            self[name].feed.mark_disconnected()
+
+    def reconnect(self) -> None:
+        """The servers that reach the database lose the notifications that are under way."""
+        self._changes.clear()
+        for host in self.running.values():
+            if not host.database.lost:
+                host.feed.mark_connected()
+
+    def replace_database(self, snapshot: Snapshot) -> None:
+        self.restore_database(snapshot)
+        self.reconnect()
 
     async def cut_power(self, *booting: str) -> None:
         """All hosts lose their power, and these boot without the database."""

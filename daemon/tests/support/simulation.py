@@ -61,7 +61,7 @@ from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.peers import PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
@@ -182,7 +182,9 @@ class Network:
         self.hosts: dict[str, Host] = {}
         self.disconnected: set[str] = set()
         self.silent: set[str] = set()
+        self.isolated: set[str] = set()  # hosts that reach no other one either
         self.old_versions: set[str] = set()  # hosts with an earlier version
+        self.without_states: set[str] = set()  # hosts that answer about their copy as release 0.3.0 does
         self.is_waiting = asyncio.Event()  # set when a host waits for one that does not answer
         self.fetches: list[str] = []
         self.waits: list[float] = []  # how long each fetch asked the master to wait; this network never waits
@@ -234,13 +236,15 @@ class Network:
 
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
+        if self.isolated & {one, other}:
+            raise PeerFailed(f"no answer from {other}")
         if one in self.hosts[other].revocation_list.revoked_keys:
             raise PeerRefusedAsRevoked(f"{other} answered 403: the certificate is revoked")
         if other in self.hosts[one].revocation_list.revoked_keys:
             raise PeerFailed(f"{other} is not trusted")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
-        if server.name in self.disconnected:
+        if server.name in self.disconnected | self.isolated:
             return MasterNoticeResult(server.name, False, False, None, None, 0.0, "no answer")
         host = self.hosts[server.name]
         await host.ha.fetcher.refresh_now()
@@ -290,6 +294,11 @@ class PeerLink:
 
     async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows:
         return await self._network.reach(self._name, server).copy_offers.read_rows(table, keys)
+
+    async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
+        if server.name in self._network.without_states:
+            raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
+        return await self._network.reach(self._name, server).copy_offers.read_states(table, keys)
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

@@ -67,17 +67,24 @@ def test_primary_loses_its_power(_run: int, route: str, env: Environment, patron
     patroni.restore()
 
 
-def test_lost_value_is_refused_until_the_repair(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
+def read_everywhere(env: Environment) -> set[str]:
+    return {env.api(host, "GET", f"{CONFIG}?reveal=true", user="probe")["properties"]["password"] for host in env.servers}
+
+
+def test_lost_value_is_served_until_somebody_decides(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "old"}})
     recording = probes.record()
     patroni.stop_replication()
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "lost"}})
+    wait_for(lambda: read_everywhere(env) == {"lost"}, "all servers have the value")
     judge(f"lost_values_{route}", env, recording, report, patroni.cut_power())
-    status, problem = env.request("s1", "GET", f"{CONFIG}?reveal=true", user="probe")
-    assert (status, problem.get("type", "").rpartition(":")[2]) == (409, "row-not-trusted"), problem
-    env.ssh(env.master(), "ssoctl database repair")
-    wait_for(lambda: env.request("s1", "GET", f"{CONFIG}?reveal=true", user="probe")[0] == 200, "s1 accepts the older value")
-    assert env.api("s1", "GET", f"{CONFIG}?reveal=true", user="probe")["properties"] == {"password": "old"}
+    assert read_everywhere(env) == {"lost"}
+    assert "a local copy has a newer configuration" in env.ssh(env.master(), "ssoctl database repair")
+    assert read_everywhere(env) == {"lost"}
+    choice, password = ("restore", "lost") if route == "direct" else ("discard", "old")
+    env.ssh(env.master(), f"ssoctl database repair --newer-rows {choice}")
+    wait_for(lambda: read_everywhere(env) == {password}, "all servers follow the decision")
+    env.wait_until_healthy()
     patroni.restore()
 
 

@@ -4,7 +4,7 @@ So requests can be authorised while the database cannot be reached.
 """
 
 import asyncio
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection
 from contextlib import suppress
 from datetime import datetime
 
@@ -14,8 +14,11 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import CopyReader, NotInCopy
 from ssod.core.access import RoleGrants
 from ssod.core.names import VALID_NAME_PATTERN
+from ssod.core.newest import newer_row_error
+from ssod.core.rights import RowId, Signature, Withdrawals, judge_age
+from ssod.db.applications import application_from_verdict, application_to_row
 from ssod.db.records import AccessPolicy, Application
-from ssod.db.signing.tables import PRINCIPAL_COLUMNS
+from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Unavailable
 
 # If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RIGHTS_RELOAD_SECONDS
@@ -36,6 +39,7 @@ class PolicyCache:
         self._revocation_list = revocation_list
         self._executor = executor
         self.applications: dict[str, Application] | None = None  # None until the first read
+        self._stamps: dict[str, int] = {}
         self._next_reload_at = float("-inf")
         # Reloads are numbered. `_reloads_started` is the number of the newest one, and `_reloads_running` is how many are running.
         self._reloads_started = 0
@@ -119,7 +123,7 @@ class PolicyCache:
 
     def _apply_policy(self, reload_number: int, names: Collection[str] | None, policy: AccessPolicy) -> None:
         # Reloads overlap: an older result must not overwrite a newer one.
-        self._update_application_cache(reload_number, names, policy.applications)
+        self._update_application_cache(reload_number, names, policy)
         if reload_number < self._applied_reload:
             return
         self._applied_reload = reload_number
@@ -134,36 +138,40 @@ class PolicyCache:
         with suppress(DatabaseUnavailable):
             await self.reload(names)
 
-    def drop_withdrawn(self, rights: Iterable[str]) -> None:
+    def apply_withdrawals(self, withdrawals: Withdrawals) -> None:
         """Stop granting these rights (core/rights.py), although the database cannot be read. The next reload replaces this."""
-        members = self.stored_grants.members_by_role()
-        for right in rights:
+        members, applications = self.stored_grants.members_by_role(), self.applications or {}
+        for right in (right for right, each in withdrawals.items() if each.is_active):
             match right.split("/", 2):
                 case ["role_member", role, principal] if role in members:
                     members[role] -= {principal}
                 case ["environment", _]:
                     self.disabled_at = self.disabled_at or self._repository.rights.host.utc_now()
-                case ["application", name, *detail] if self.applications is not None and name in self.applications:
-                    column, _, principal = "".join(detail).partition("/")
-                    if column not in PRINCIPAL_COLUMNS or principal in getattr(self.applications[name], column):
-                        del self.applications[name]
+                case ["application", name, *_] if name in applications:
+                    before = applications[name]
+                    row = application_to_row(before, before.version)
+                    verdict = judge_age(Signature(self._stamps[name], b""), APPLICATIONS.rights_of(row), withdrawals, 0)
+                    if verdict.withdrawn:
+                        after = application_from_verdict(row, verdict)
+                        applications[name] = after._replace(deleting=before.deleting, is_lost=before.is_lost)
         self.stored_grants = RoleGrants.from_members(members)
         self.grants = self.configured_grants | self.stored_grants
 
-    def _update_application_cache(
-        self, reload_number: int, names: Collection[str] | None, applications: Sequence[Application]
-    ) -> None:
+    def _update_application_cache(self, reload_number: int, names: Collection[str] | None, policy: AccessPolicy) -> None:
         if self.applications is None:
             self.applications = {}
-        cached, loaded = self.applications, {each.name: each for each in (a.visible_to_callers for a in applications) if each}
+        cached = self.applications
+        loaded = {each.name: each for each in (a.visible_to_callers for a in policy.applications) if each}
         for name in cached.keys() | loaded.keys() | self.unchecked_applications if names is None else names:
             if reload_number < max(self._applied_full_reload, self._applied_reload_by_name.get(name, 0)):
                 continue
             if names is not None:
                 self._applied_reload_by_name[name] = reload_number
             self.unchecked_applications.discard(name)
+            self._stamps[name] = policy.stamps.get(name, 0)
             if name not in loaded:
                 cached.pop(name, None)
+                del self._stamps[name]
             elif loaded[name].rejected == "unchecked":
                 cached.pop(name, None)
                 self.unchecked_applications.add(name)
@@ -186,7 +194,21 @@ class PolicyCache:
     def cached_application(self, name: str) -> Application | None:
         return self.applications.get(name) if self.applications is not None else None
 
+    def stored_application(self, name: str) -> Application | None:
+        """The application that owns the database's rows with this name."""
+        cached = self.cached_application(name)
+        return None if cached is None or cached.is_lost else cached
+
     async def load_application(self, name: str) -> Application:
+        """Like `load_served_application`, for work on its rows in the database. Raises RowNotTrusted if the database has lost the
+        application, because the rows with its name may then belong to another one.
+        """
+        application = await self.load_served_application(name)
+        if application.is_lost:
+            raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
+        return application
+
+    async def load_served_application(self, name: str) -> Application:
         """Return the application. Raises ApplicationNotFound. Raises DatabaseUnavailable if the database cannot be reached,
         and this server has no copy of the application. Raises NoKeyring if it cannot check the application's signature.
         """

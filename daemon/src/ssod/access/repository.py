@@ -8,17 +8,19 @@ from datetime import datetime
 from sqlalchemy import insert, select, update
 
 from ssod.access.revocation_repository import read_revocations
+from ssod.core.newest import choose
+from ssod.core.rights import RowId, row_right
 from ssod.db import schema as t
-from ssod.db.applications import read_applications_for_policy
+from ssod.db.applications import application_from_verdict, application_without_rights, select_applications
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.environment import lock_and_read_environment
-from ssod.db.records import AccessPolicy
+from ssod.db.records import AccessPolicy, Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
 from ssod.db.signing.state import RightsState
-from ssod.db.signing.tables import ROLE_MEMBERS, SSO_SWITCH, Columns
+from ssod.db.signing.tables import APPLICATIONS, ROLE_MEMBERS, SSO_SWITCH, Columns
 
 Members = dict[str, frozenset[str]]
 
@@ -49,6 +51,9 @@ def write_role_members(connection: SigningConnection, role: str, desired: frozen
     columns = t.role_member.c
     before = read_role_members(connection).get(role, frozenset())
     delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
+    for row, lost in connection.signer.recall(connection, ROLE_MEMBERS, {}, is_whole_table=True).items():
+        if row.key[0] == role and row.key[1] not in desired:
+            connection.signer.withdraw([row_right(row)], lost.stamp)
     if added := sorted(desired - before):
         connection.execute(
             insert(t.role_member), [connection.signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
@@ -67,6 +72,35 @@ def _sso_disabled_at(connection: SigningConnection, row: Columns) -> datetime | 
     return None if verdict.grants or not had_keyring else signer.state.host.utc_now()
 
 
+def _read_newest_applications(
+    connection: SigningConnection, names: Collection[str] | None
+) -> tuple[list[Application], dict[str, int]]:
+    """The applications that this server serves, and their stamps. One that it cannot check has no rights, and raises no error."""
+    signer = connection.signer
+    rows = {row.name: row._mapping for row in select_applications(connection, names)}
+    verdicts = {name: signer.check(APPLICATIONS, row) for name, row in rows.items()}
+    applications = {name: application_from_verdict(row, verdicts[name]) for name, row in rows.items()}
+    stamps = {name: each.signature.signed_at for name, each in verdicts.items() if each.signature is not None}
+    read = {RowId(APPLICATIONS.name, (name,)): stamps.get(name, 0) for name in (rows if names is None else names)}
+    for row, known in signer.lost_rows.find(connection, APPLICATIONS, read, is_whole_table=names is None).items():
+        name, served = row.key[0], choose(known, signer.decisions.generation)
+        stored = applications.get(name)
+        if served is None or served is known.mirror:
+            continue
+        if served.row is None:
+            if stored is not None and stored.identity == served.identity and stored.rejected is None:
+                applications[name] = application_without_rights(rows[name], is_signed=True)._replace(rejected="outdated")
+            continue
+        newest = application_from_verdict(served.row.columns, signer.inspect(APPLICATIONS, served.row.columns))
+        if stored is None or (stored.identity, stored.type) != (newest.identity, newest.type):
+            newest = newest._replace(is_lost=True)
+        else:  # the database still has the values of the fields that were removed
+            removed = {each.name for each in stored.fields} - {each.name for each in newest.fields}
+            newest = newest._replace(deleting=(*newest.deleting, *sorted(removed)))
+        applications[name], stamps[name] = newest, served.stamp
+    return list(applications.values()), stamps
+
+
 class AccessRepository(Repository):
     @property
     def rights(self) -> RightsState:
@@ -75,10 +109,10 @@ class AccessRepository(Repository):
     def read_policy(self, names: Collection[str] | None = None) -> AccessPolicy:
         """Read the data for decisions about access, together with all applications, or only with those in `names`."""
         with self._database.read_only_connection() as connection:
-            applications = tuple(read_applications_for_policy(connection, names) if names is None or names else ())
+            applications, stamps = _read_newest_applications(connection, names) if names is None or names else ([], {})
             members, unchecked = _read_members(connection)
             disabled_at = _sso_disabled_at(connection, connection.execute(_SELECT_SSO_SWITCH).mappings().one())
-            return AccessPolicy(applications, members, disabled_at, read_revocations(connection), unchecked)
+            return AccessPolicy(tuple(applications), members, disabled_at, read_revocations(connection), unchecked, stamps)
 
     def replace_role_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
         """Returns the earlier members. This also deletes the rows of the role that do not count."""

@@ -18,7 +18,7 @@ from ssod.api.handler import HandlerResult, Request, Route, identify_caller
 from ssod.api.protocol import HttpConnection
 from ssod.api.request_body import BodyMemoryBudget, LargeBodyAuthorizer, require_json_content_type
 from ssod.api.request_parser import HttpRequest, Url
-from ssod.api.response import Response, encode_json, problem_response
+from ssod.api.response import PROVISIONAL_HEADER, Response, encode_json, problem_response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
@@ -30,7 +30,9 @@ from ssod.errors import (
     MalformedRequest,
     MethodNotAllowed,
     NoSuchPath,
+    NotFound,
     PreconditionNotSupported,
+    Refused,
     SsodError,
     UnknownCaller,
 )
@@ -78,6 +80,7 @@ class AppContext:
     denials: DenialLog
     on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
+    is_database_lost: Callable[[], bool] = lambda: False
 
 
 class App:
@@ -111,6 +114,7 @@ class App:
         self._tracking_prefix = context.tracking_prefix
         self._denials = context.denials
         self._on_refusal = context.on_refusal
+        self._is_database_lost = context.is_database_lost
 
     def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
         """Answer a request. It gets a task only if it must wait for something other than the audit log."""
@@ -209,7 +213,10 @@ class App:
             self._on_refusal(error)
             if isinstance(error, Forbidden):
                 self._denials.record(Call(self._caller_for_audit(peer), tracking_id), error, f"{method} {path}")
-            return self.error_response(error, tracking_id)
+            response = self.error_response(error, tracking_id)
+            if isinstance(error, Forbidden | NotFound | Refused) and self._is_database_lost():
+                return msgspec.structs.replace(response, headers=(*response.headers, PROVISIONAL_HEADER))
+            return response
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
         # the journal.
         log.log_internal_error(tracking_id, error)

@@ -8,7 +8,7 @@ import msgspec
 from ssod.core import limits
 from ssod.core.generation import GenerationRule
 from ssod.core.history import HistoryDays, HistoryVersions
-from ssod.core.local_copy import NewerRowsChoice
+from ssod.core.newest import NewerRowsChoice
 from ssod.core.validation_messages import PORT_PATTERN
 from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
@@ -281,10 +281,12 @@ class AdoptBody(RequestBody):
 
 
 class RepairBody(RequestBody):
-    """`newer_rows` says what to do with the configurations and rights that local copies have and the database lacks."""
+    """`newer_rows` says what to do with the configurations and rights that local copies have and the database lacks.
+    Without it, the servers go on serving those rows, and the decision waits.
+    """
 
     dry_run: bool = False
-    newer_rows: NewerRowsChoice = "keep"
+    newer_rows: NewerRowsChoice | None = None
 
 
 class PauseBody(RequestBody):

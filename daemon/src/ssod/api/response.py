@@ -9,6 +9,9 @@ from ssod.schemas.base import Problem
 
 PROBLEM_URN_PREFIX = "urn:holdfast:problem:"
 
+# The server has answered without the database, so the caller should first ask the other servers.
+PROVISIONAL_HEADER = b"holdfast-provisional", b"true"
+
 _PROBLEM_CONTENT_TYPE = b"application/problem+json"
 JSON_CONTENT_TYPE = b"application/json"
 # Answers without a body: 204 and 304.

@@ -12,12 +12,13 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.access.authorizer import Permit
-from ssod.applications.config_repository import ConfigRepository, OpenedConfig
-from ssod.common.cache import Cache, CacheLimits
+from ssod.applications.config_repository import ConfigRepository, open_config_state
+from ssod.common.cache import Cache, CacheLimits, Key
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.core.newest import RowState
 from ssod.core.rights import RowId
 from ssod.db.changes import Change
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
@@ -35,7 +36,8 @@ _READ_ACTION_BY_REVEAL = {False: "read configuration", True: "reveal configurati
 class DecryptedConfig(NamedTuple):
     """`properties` has the values that the caller asked for. `masked` has the names of the masked fields that have a value.
 
-    If the database cannot be reached, `cached_at` is when the values were last known to be current.
+    If the values are not from the database, `cached_at` is when they were last known to be current. `rank` orders the answers of
+    all servers (client/rank.py).
     """
 
     record: ConfigRecord
@@ -43,13 +45,15 @@ class DecryptedConfig(NamedTuple):
     masked: list[str]
     key_id: str
     cached_at: datetime | None
+    rank: tuple[int, int] | None = None
 
 
 class ConfigResponse(msgspec.Struct, frozen=True):
-    """`body` is None if the caller already has this answer."""
+    """`body` is None if the caller already has this answer. `is_provisional`: this server could not ask the database."""
 
     etag: str
     body: bytes | None
+    is_provisional: bool = False
 
 
 class _EncryptedConfigResponse(NamedTuple):
@@ -66,11 +70,14 @@ class _EncryptedConfigResponse(NamedTuple):
 
 class _CachedConfig(NamedTuple):
     """A stored configuration, and the encrypted answers that were made from it. `responses[True]` contains the masked values,
-    `responses[False]` does not. To repeat an answer, `ssod` only decrypts it.
+    `responses[False]` does not. To repeat an answer, `ssod` only decrypts it. `lost_at` is when this server found that the
+    database has lost the configuration.
     """
 
     record: ConfigRecord
     responses: dict[bool, _EncryptedConfigResponse]
+    state: RowState | None
+    lost_at: datetime | None = None
 
     def size(self) -> int:
         return sum(map(len, self.record.envelopes.values()))
@@ -87,6 +94,10 @@ class _ReadConfig:
 
 def format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
     return ",".join(sorted({cut_key_id(envelope).hex() for envelope in envelopes.values()}))
+
+
+def _cache_key(application: Application, name: str) -> Key:
+    return application.name, (name,), application.identity
 
 
 def _cached_response_place(application: str, name: str, *, reveal: bool) -> CiphertextPlace:
@@ -131,31 +142,31 @@ class ConfigReader(ServiceBase):
 
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
         plaintexts: Plaintexts = {}
-        rows = [RowId("config", (application.name, name))]
+        row = RowId("config", (application.name, name))
 
         async def load() -> _CachedConfig:
             nonlocal plaintexts
-            recall = self._copy.before_database_read(rows)
-
-            def read() -> OpenedConfig:
-                recall()
-                return self._repository.get_config(application.name, name)
-
-            record, plaintexts = await self._executor(read)
-            self._copy.follow(rows)
-            return _CachedConfig(record, {})
+            opened = await self._executor(self._repository.get_config, application.name, name, application.identity)
+            plaintexts = opened.plaintexts
+            self._copy.follow([row])
+            return _CachedConfig(opened.record, {}, opened.state, self._node.utc_now() if opened.is_lost else None)
 
         async def load_copy() -> tuple[_CachedConfig, datetime]:
             nonlocal plaintexts
-            (record, plaintexts), as_of = await self._copy.read(
-                rows, lambda copy: ConfigRepository(copy).get_config(application.name, name)
-            )
-            return _CachedConfig(record, {}), as_of
+            opened, as_of = await self._copy.read_state(row, application.identity, open_config_state)
+            plaintexts = opened.plaintexts
+            return _CachedConfig(opened.record, {}, opened.state), as_of
 
-        cached, cached_at = await self._cache.get_or_load((application.name, (name,)), load, load_copy)
-        if application.deleting:
-            record = cached.record._replace(envelopes=application.omit_deleting_fields(cached.record.envelopes))
-            cached = _CachedConfig(record, {})
+        key = _cache_key(application, name)
+        cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
+            self._cache.invalidate(Change("config", application.name, name))
+            cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
+        if cached_at is not None or cached.lost_at is not None:  # the application may have lost a field since
+            envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}
+        if envelopes is not cached.record.envelopes:
+            cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
         return _ReadConfig(cached, cached_at, plaintexts)
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
@@ -173,8 +184,7 @@ class ConfigReader(ServiceBase):
         None and do nothing.
         """
         application = self._policy.cached_application(application_name)
-        cached = self._cache.get_fresh((application_name, (name,)))
-        if application is None or cached is None:
+        if application is None or (cached := self._cache.get_fresh(_cache_key(application, name))) is None:
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
         sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
@@ -203,14 +213,14 @@ class ConfigReader(ServiceBase):
         """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `client_etags`, the
         caller already has this answer, and gets no body.
         """
-        application = await self._policy.load_application(application_name)
+        application = await self._policy.load_served_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
-        key = (application.name, (name,))
+        key = _cache_key(application, name)
         read = await self._read_through_cache(application, name)
         cached = read.cached
         etag = _config_etag(application, cached.record, reveal=reveal)
         if etag in client_etags:
-            return ConfigResponse(etag, None)
+            return ConfigResponse(etag, None, read.cached_at is not None)
         config = self._audit_and_decrypt(permit, application, read, reveal=reveal)
         body = serialize(config)
         keyring = self._node.keyring_for_decryption()
@@ -219,20 +229,20 @@ class ConfigReader(ServiceBase):
             before = cached.responses.get(reveal)
             cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)
             self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
-        return ConfigResponse(etag, body)
+        return ConfigResponse(etag, body, read.cached_at is not None)
 
     async def current_version(self, call: Call, application_name: str, name: str, wanted: int) -> int:
         """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""
-        application = await self._policy.load_application(application_name)
+        application = await self._policy.load_served_application(application_name)
         self._authorize_read(call, application, reveal=True)
-        cached = self._cache.get_fresh((application.name, (name,)))
+        cached = self._cache.get_fresh(_cache_key(application, name))
         if cached is not None and cached.record.version < wanted:  # the notification of that write may still be on its way
             self._cache.invalidate(Change("config", application.name, name))
         return (await self._read_through_cache(application, name)).cached.record.version
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
-        application = await self._policy.load_application(application_name)
+        application = await self._policy.load_served_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         return self._audit_and_decrypt(permit, application, await self._read_through_cache(application, name), reveal=reveal)
 
@@ -249,11 +259,11 @@ class ConfigReader(ServiceBase):
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }
-        return DecryptedConfig(record, properties, masked, key_ids, read.cached_at)
+        state, cached_at = read.cached.state, read.cached_at or read.cached.lost_at
+        return DecryptedConfig(record, properties, masked, key_ids, cached_at, state and (state.rank, state.stamp))
 
-    async def reveal_field(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
+    async def reveal_field(self, permit: Permit, action: str, application: Application, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""
-        application = await self._policy.load_application(application_name)
         self._authorizer.require_application_enabled(application)
         envelope = (await self._read_through_cache(application, name)).cached.record.envelopes.get(field)
         if envelope is None:

@@ -2,11 +2,13 @@
 
 from collections.abc import Sequence
 from datetime import datetime
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
-from sqlalchemy import select
+from sqlalchemy import Row, select
 
 from ssod.core.history import UNKNOWN_AUTHOR, Author
+from ssod.core.newest import Record, RowState, SignedRow, choose, newer_row_error
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
 from ssod.db.bulk import encode_pairs
@@ -17,15 +19,21 @@ from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry
 from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, refuse_to_generate_if_deleted, write_entries
 from ssod.db.history import EntryKey, read_newest_versions
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
-from ssod.errors import NotFound
+from ssod.errors import NoKeyring, NotFound, Rejected, RowNotTrusted
 
 
 class OpenedConfig(NamedTuple):
-    """`plaintexts` are the values that the check of the signature has decrypted."""
+    """`plaintexts` are the values that the check of the signature has decrypted. `state` is None while rights are not checked.
+    With `is_lost`, it is not from the database. `has_newer` means that the database has lost a newer version.
+    """
 
     record: ConfigRecord
     plaintexts: Plaintexts
+    state: RowState | None = None
+    is_lost: bool = False
+    has_newer: bool = False
 
     def __repr__(self) -> str:
         return f"OpenedConfig({self.record.application}/{self.record.name})"
@@ -44,6 +52,23 @@ def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
         envelopes=envelopes,
         notes=parse_notes(row["notes"]),
     )
+
+
+def _open_stored(signer: RowSigner, stored: StoredEntry, owner: int) -> OpenedConfig:
+    plaintexts = signer.decrypt_values(CONFIGS, *stored) if signer.is_checked else {}
+    signature, state = signer.require(CONFIGS, *stored, plaintexts), None
+    if signature is not None:
+        rank = max(signature.signed_at, signer.decisions.generation)
+        state = RowState(signature.signed_at, rank, owner, Record(stored.version), SignedRow(dict(stored.row), stored.envelopes))
+    return OpenedConfig(config_from_row(*stored), plaintexts, state)
+
+
+def open_config_state(signer: RowSigner, state: RowState) -> OpenedConfig:
+    """Check a configuration from the local copy. Raises the errors of `RowSigner.require`."""
+    assert state.row is not None  # noqa: S101  for the type checker
+    plaintexts = signer.decrypt_values(CONFIGS, *state.row)
+    signer.require(CONFIGS, *state.row, plaintexts)
+    return OpenedConfig(config_from_row(*state.row), plaintexts, state)
 
 
 class ConfigRepository(Repository):
@@ -73,36 +98,67 @@ class ConfigRepository(Repository):
         )
         return as_utc(rows[0].updated_at) if rows else None
 
-    def _read(self, keys: Sequence[EntryKey]) -> dict[EntryKey, StoredEntry]:
-        query = entries_query(self._database.dialect_name, "config")
-        return entries_from_rows("config", self._database.fetch_all(query, {"keys": encode_pairs(keys)}))
+    def _read(self, keys: Sequence[EntryKey]) -> Sequence[Row[Any]]:
+        return self._database.fetch_all(entries_query(self._database.dialect_name, "config"), {"keys": encode_pairs(keys)})
 
-    def get_config(self, application: str, name: str) -> OpenedConfig:
-        """Read a configuration with one request to the database. Raises ConfigNotFound, and the errors of `RowSigner.require`."""
-        signer = self._database.new_signer()
-        stored = self._read([(application, name)]).get((application, name))
-        if stored is None:
+    def get_config(self, application: str, name: str, identity: int | None = None) -> OpenedConfig:
+        """Read the configuration that this server serves, usually with one request to the database. With `identity`, it must
+        belong to that application. Raises ConfigNotFound, and the errors of `RowSigner.require`.
+        """
+        signer, row = self._database.new_signer(), RowId(CONFIGS.name, (application, name))
+        found = self._read([(application, name)])
+        stored = entries_from_rows("config", found).get((application, name))
+        if stored is not None and identity not in {None, found[0].owner}:
+            stored = None
+        opened = refusal = None
+        try:
+            opened = stored and _open_stored(signer, stored, found[0].owner)
+        except (RowNotTrusted, Rejected, NoKeyring) as error:
+            refusal = error
+        stamp = opened.state.stamp if opened is not None and opened.state is not None else 0
+        if (known := signer.lost_rows.find(None, CONFIGS, {row: stamp}).get(row)) is not None:
+            served = choose(known, signer.decisions.generation, identity)
+            if served is not None and served.row is not None:
+                return open_config_state(signer, served)._replace(is_lost=served is not known.mirror)
+            if served is not None and served is not known.mirror and opened is not None:
+                raise newer_row_error(row)
+        if refusal is not None:
+            raise refusal
+        if opened is None:
             raise config_not_found_error(application, name)
-        plaintexts = signer.decrypt_values(CONFIGS, *stored) if signer.is_checked else {}
-        signer.require(CONFIGS, *stored, plaintexts)
-        return OpenedConfig(config_from_row(*stored), plaintexts)
+        if opened.state is not None:
+            if signer.decisions.has_destroyed(row, opened.state):
+                raise newer_row_error(row)
+            signer.lost_rows.remember(row, opened.state)
+        return opened
 
-    def find_to_replace(self, keys: Sequence[EntryKey]) -> list[OpenedConfig | None]:
-        """Like `get_config`, but it returns a rejected configuration as such."""
-        signer, found = self._database.new_signer(), self._read(keys)
+    def find_to_replace(self, keys: Sequence[EntryKey], *, asks_copy: bool = False) -> list[OpenedConfig | None]:
+        """Like `get_config`, but it returns a rejected configuration as such. So is one that readers get from the local copy.
+        With `asks_copy`, this also notices an older row that somebody has put into a running database.
+        """
+        signer, found = self._database.new_signer(), entries_from_rows("config", self._read(keys))
+        rows = {key: RowId(CONFIGS.name, key) for key in keys}
+        stored_rows = {row: found[key].row if key in found else None for key, row in rows.items()}
+        newer = signer.recall(None, CONFIGS, stored_rows) if asks_copy or signer.lost_rows.is_likely else {}
 
-        def open_config(stored: StoredEntry) -> OpenedConfig:
+        def open_config(stored: StoredEntry | None, lost: RowState | None) -> OpenedConfig | None:
+            if lost is not None and lost.row is not None and signer.is_served(lost):
+                return OpenedConfig(config_from_row(lost.row.columns, {})._replace(rejected="outdated"), {}, has_newer=True)
+            if stored is None:
+                return None
             plaintexts = signer.decrypt_values(CONFIGS, *stored)
             if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts):
-                return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {})
-            return OpenedConfig(config_from_row(*stored), plaintexts)
+                return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {}, has_newer=lost is not None)
+            return OpenedConfig(config_from_row(*stored), plaintexts, has_newer=lost is not None)
 
-        return [open_config(found[key]) if key in found else None for key in keys]
+        return [open_config(found.get(key), newer.get(rows[key])) for key in keys]
 
     def refuse_to_generate_if_deleted(self, application: Application, name: str) -> None:
         """What `put_configs` would check. Raises ConfigDeleted."""
         key = application.name, name
         with self._database.read_only_connection() as connection:
+            if connection.signer.recall(connection, CONFIGS, {RowId(CONFIGS.name, key): None}):
+                raise newer_row_error(RowId(CONFIGS.name, key))
             refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
 
     def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:

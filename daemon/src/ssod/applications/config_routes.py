@@ -8,7 +8,7 @@ import msgspec
 from ssod.api.handler import Request
 from ssod.api.request_body import body_too_large_error
 from ssod.api.requests import ConfigBody
-from ssod.api.response import Response
+from ssod.api.response import PROVISIONAL_HEADER, Response
 from ssod.api.route_spec import (
     APPLICATION_ERRORS,
     DECRYPT_ERRORS,
@@ -24,7 +24,7 @@ from ssod.applications.config_writer import ConfigWriter
 from ssod.core.config_notes import ConfigNotes
 from ssod.core.durations import format_unix_time
 from ssod.core.field_dates import fields_of_date_changes, parse_field_dates
-from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES, OFFLINE_LONG_POLL_SECONDS
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import ConfigSummary
 from ssod.errors import (
@@ -90,13 +90,16 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         while True:
             generation = self._feed.generation
             config = await self._configs.get_response(request.call, application, name, etags, encode_config_answer, reveal=reveal)
+            if config.is_provisional:
+                deadline = min(deadline, loop.time() + OFFLINE_LONG_POLL_SECONDS)
             if config.body is not None or not await self._feed.wait(application, generation, deadline - loop.time()):
                 return self._config_response(config)
             request = await request.reidentify_caller()
 
     @staticmethod
     def _config_response(config: ConfigResponse) -> Response:
-        headers = ((b"etag", config.etag.encode()),)
+        etag = b"etag", config.etag.encode()
+        headers = (etag, PROVISIONAL_HEADER) if config.is_provisional else (etag,)
         return Response(b"", 304, headers=headers) if config.body is None else Response(config.body, headers=headers)
 
     @route(
@@ -166,6 +169,7 @@ def encode_config_answer(config: DecryptedConfig) -> bytes:
             masked=config.masked,
             cached_at=format_timestamp(config.cached_at),
             expires=_expiry_times(config.record.notes, [*config.properties, *config.masked]),
+            rank=None if config.rank is None else list(config.rank),
         )
     )
 

@@ -18,6 +18,7 @@ from ssod.core.field_dates import date_changes, next_dates, require_values_for_d
 from ssod.core.generation import GenerationRule, generate_value
 from ssod.core.history import Changes
 from ssod.core.names import require_valid_name
+from ssod.core.newest import newer_row_error
 from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.applications import require_declared_fields
 from ssod.db.entries import MAX_BATCH_BYTES
@@ -41,6 +42,7 @@ class ConfigWriter(ServiceBase):
         self._repository = repository
         self._encryption = encryption
         self._find = Batcher(context.executor, repository.find_to_replace, lambda key: key)
+        self._find_to_build_on = Batcher(context.executor, partial(repository.find_to_replace, asks_copy=True), lambda key: key)
         self._write = Batcher(context.executor, repository.put_configs, lambda write: (write.application, write.name))
 
     async def put(
@@ -82,7 +84,7 @@ class ConfigWriter(ServiceBase):
                 application=application.name,
                 name=name,
                 envelopes=sealed,
-                options=options,
+                options=options._replace(lowest=version + 1),  # readers may have got a higher number from the local copy
                 context=WriteContext(key_id=keyring.current.id, author=self._author(permit), now=self._node.utc_now()),
                 plaintexts={**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}},
             )
@@ -128,9 +130,13 @@ class ConfigWriter(ServiceBase):
         return await self._executor(self._repository.delete_config, application.name, name, self._author(permit), version)
 
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:
-        stored = await self._find((application, name))
+        stored = await (self._find_to_build_on if options.builds_on_stored else self._find)((application, name))
         if stored is None and options.must_exist:
             raise config_not_found_error(application, name)
-        if stored is not None and stored.record.rejected is not None and (options.merge or options.generate):
+        if stored is None:
+            return None, {}
+        if stored.has_newer and options.builds_on_stored:
+            raise newer_row_error(RowId("config", (application, name)))
+        if stored.record.rejected is not None and options.builds_on_stored:
             raise rejected_row_error(RowId("config", (application, name)), stored.record.rejected)
-        return stored or (None, {})
+        return stored.record, stored.plaintexts

@@ -3,12 +3,14 @@
 Each function sends a constant number of statements.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from sqlalchemy import select, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import Author
+from ssod.core.newest import RowState, newer_row_error
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, application_to_row
 from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
@@ -29,6 +31,18 @@ def _read_newest(connection: SigningConnection, names: Collection[str]) -> dict[
     return {
         name: each for (name, _), each in read_newest_versions(connection, "application", zip(names, names, strict=True)).items()
     }
+
+
+def recall_definitions(connection: SigningConnection, stored: Mapping[str, Columns | None]) -> dict[str, RowState]:
+    """The newer states of these applications that the database has lost, by name."""
+    rows = {RowId(APPLICATIONS.name, (name,)): each for name, each in stored.items()}
+    return {row.key[0]: each for row, each in connection.signer.recall(connection, APPLICATIONS, rows).items()}
+
+
+def require_own_name(name: str, identity: int | None, newer: RowState | None) -> None:
+    """Raises RowNotTrusted if another application waits to get this name back."""
+    if newer is not None and newer.row is not None and newer.identity != identity:
+        raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
 
 
 def add_definition(history: HistoryWriter, application: Application, old: Columns | None) -> None:
@@ -78,12 +92,8 @@ def insert_applications(
     applications: Sequence[Application],
     author: Author,
     restored: int | None = None,
-    *,
-    keeps_identity: bool = False,
 ) -> list[Application]:
-    """Create applications, and return them as stored. With `restored`, it is a deleted one that comes back from this version.
-    With `keeps_identity`, the database has lost it.
-    """
+    """Create applications, and return them as stored. With `restored`, it is a deleted one that comes back from this version."""
     if not applications:
         return []
     names = [each.name for each in applications]
@@ -93,11 +103,13 @@ def insert_applications(
     )
     reused = set(connection.scalars(with_history, {"keys": encode_pairs(zip(names, names, strict=True))}))
     history, newest, stored = HistoryWriter(connection, author), _read_newest(connection, names), []
+    newer = recall_definitions(connection, dict.fromkeys(names))
     for each in applications:
         application = each
-        if restored is None and not keeps_identity:
+        require_own_name(each.name, each.created_at if restored else None, newer.get(each.name))
+        if restored is None and not connection.signer.is_copying:
             is_reused = each.name in reused or connection.signer.was_deleted(APPLICATIONS.row_id({"name": each.name}))
-            application = each._replace(created_at=history.next_time() if is_reused else 0)
+            application = each._replace(created_at=history.next_time() * (1 if is_reused else -1))
         change = EntryChange(name=each.name, action="undelete" if restored else "create", restored=restored)
         stored.append(application._replace(version=history.record(application, "application", change, newest[each.name])))
         add_definition(history, stored[-1], None)
@@ -112,7 +124,9 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
     names = [each.name for each in applications]
     rows = {row.name: row for row in connection.execute(select(t.application).where(t.application.c.name.in_(names)))}
     history, newest, stored = HistoryWriter(connection, author, batch_size=len(names)), _read_newest(connection, names), []
+    newer = recall_definitions(connection, {name: rows[name]._mapping for name in names})
     for each in applications:
+        require_own_name(each.name, each.created_at, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
         change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))
         stored.append(each._replace(version=record_replacement(history, before, change, (), newest[each.name])))

@@ -20,11 +20,13 @@ from ssod.applications.definition_writer import (
     add_grant_deletions,
     changed_properties,
     insert_applications,
+    recall_definitions,
     record_replacement,
+    require_own_name,
 )
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
-from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, read_applications
+from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, application_from_verdict, read_applications
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database, Repository
 from ssod.db.environment import lock_environment
@@ -135,6 +137,23 @@ class ApplicationRepository(Repository):
         with self._database.read_only_connection() as connection:
             return application_from_row(connection, _require_application_row(connection, name))
 
+    def find_newest(self, name: str) -> Application | None:
+        """What a change of this application replaces: the one that readers get, with the number of the stored version. Raises
+        RowNotTrusted if the database has lost another application with this name.
+        """
+        with self._database.read_only_connection() as connection:
+            row = _read_application_row(connection, name)
+            stored = None if row is None else application_from_row(connection, row)
+            newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
+            if stored is None or stored.identity is not None:
+                require_own_name(name, stored and stored.identity, newer)
+            if stored is None or newer is None or not connection.signer.is_served(newer):
+                return stored
+            if newer.row is None or newer.row.columns["type"] != stored.type:
+                return stored._replace(rejected=stored.rejected or "outdated")
+            served = application_from_verdict(newer.row.columns, connection.signer.inspect(APPLICATIONS, newer.row.columns))
+            return served._replace(version=stored.version, rejected=stored.rejected)
+
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:
             return count_application_data(connection, name, fields)
@@ -171,7 +190,13 @@ class ApplicationRepository(Repository):
             if row is None:
                 return insert_applications(connection, [desired], author, restored)[0]
             before = application_from_row(connection, row)
-            if before._replace(version=0) == desired._replace(version=0):
+            newer = recall_definitions(connection, {desired.name: row._mapping}).get(desired.name)
+            if before.identity is not None:
+                require_own_name(desired.name, before.identity, newer)
+                desired = desired._replace(created_at=before.created_at)
+            if connection.signer.is_served(newer):
+                expected = None  # the caller has compared with the newer definition
+            elif before._replace(version=0) == desired._replace(version=0):
                 return before
             history, deleting = HistoryWriter(connection, author), _fields_to_delete(before, desired)
             has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
@@ -193,8 +218,9 @@ class ApplicationRepository(Repository):
             history.rows.send(connection)
             if has_data_to_delete:
                 delete_data_at_once(connection, before, deleting, author, self._batch_size)
-            if before.rejected in {"unsigned", "altered"} and not restored:  # the row may claim to be an earlier application
-                desired = desired._replace(created_at=read_next_history_time(connection))
+            if before.identity is None and not restored:  # the row may claim to be an earlier application
+                identity = newer.identity if newer is not None and newer.row is not None else None
+                desired = desired._replace(created_at=read_next_history_time(connection) if identity is None else identity)
             add_definition(history, desired, row._mapping)
             history.rows.send(connection)
             return desired
@@ -224,6 +250,7 @@ class ApplicationRepository(Repository):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             row = _require_application_row(connection, name)
             application = application_from_row(connection, row)
+            recall_definitions(connection, {name: row._mapping})
             if not with_data:
                 require_empty_application(name, count_application_data(connection, name, ()).all)
             history = HistoryWriter(connection, author)

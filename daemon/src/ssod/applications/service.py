@@ -22,8 +22,10 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import require_valid_name
+from ssod.core.newest import newer_row_error
+from ssod.core.rights import RowId
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, InvalidValue, WouldLoseData
+from ssod.errors import ApplicationIncomplete, ApplicationNotFound, InvalidValue, RowNotTrusted, WouldLoseData
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType, Plan
 
@@ -40,9 +42,17 @@ class ApplicationService(ServiceBase):
         return [a for a in applications if self._authorizer.has_right(caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
-        application = await self._executor(self._repository.get, name)
+        application = await self._get_stored(name)
         self._authorizer.authorize(call, "read application", application, audit="never")
         return application
+
+    async def _get_stored(self, name: str) -> Application:
+        try:
+            return await self._executor(self._repository.get, name)
+        except ApplicationNotFound:
+            if (served := self._policy.cached_application(name)) is not None and served.is_lost:
+                raise newer_row_error(RowId("application", (name,))) from None
+            raise
 
     async def put(
         self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
@@ -59,7 +69,7 @@ class ApplicationService(ServiceBase):
     async def _put_spec(
         self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
     ) -> tuple[Application, Plan]:
-        before = await self.find(spec.name)
+        before = await self._find_newest(call, spec.name)
         after = spec.apply_to(before)
         permit, right = self._authorize_change(call, before, after)
         require_expected_version(f"application {after.name}", before.version if before else 0, if_version)
@@ -155,6 +165,13 @@ class ApplicationService(ServiceBase):
         while cursor is not None:
             cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit))
 
+    async def _find_newest(self, call: Call, name: str) -> Application | None:
+        try:
+            return await self._executor(self._repository.find_newest, name)
+        except RowNotTrusted:
+            self._authorizer.authorize(call, "change application users", self._policy.cached_application(name), audit="never")
+            raise
+
     async def find(self, name: str) -> Application | None:
         try:
             return await self._executor(self._repository.get, name)
@@ -190,7 +207,7 @@ class ApplicationService(ServiceBase):
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        application = await self._executor(self._repository.get, name)
+        application = await self._get_stored(name)
         permit = self._authorizer.authorize(call, "change application", application, audit="later")
         author = self._author(permit)
         self._require_keyring_for_history(application)

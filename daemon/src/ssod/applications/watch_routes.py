@@ -6,7 +6,7 @@ from ssod.api.handler import Request
 from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.access import Caller
-from ssod.core.limits import MAX_LONG_POLL_SECONDS
+from ssod.core.limits import MAX_LONG_POLL_SECONDS, OFFLINE_LONG_POLL_SECONDS
 from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, NoKeyring
 from ssod.node.context import ServiceBase, ServiceContext
@@ -49,13 +49,15 @@ class WatchRoutes(ServiceBase, RouteGroup):
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.query_seconds("wait", MAX_LONG_POLL_SECONDS)
         if application is not None:
-            watched = await self._policy.load_application(application)
+            watched = await self._policy.load_served_application(application)
             self._authorizer.authorize(request.call, "list configuration", watched, audit="never")
         if after is None:
             return schemas.Watched(self._feed.cursor, [], lost=False)
         loop = asyncio.get_running_loop()
         deadline = loop.time() + wait
         while True:
+            if not self._feed.is_connected and self._node.state.database_error is not None:
+                deadline = min(deadline, loop.time() + OFFLINE_LONG_POLL_SECONDS)
             generation = self._feed.generation
             batch = self._feed.changes_since(after)
             visible = [each for each in batch.changes if self._may_see_change(request.call.caller, each, application)]

@@ -19,8 +19,9 @@ from ssod.schemas.applications import ChangeKind
 
 V = TypeVar("V")
 
-# The application, and all names on which the value depends. The application is "" if the caller does not know it yet.
-Key = tuple[str, tuple[str, ...]]
+# The application, all names on which the value depends, and the application's identity. The application is "" if the caller does
+# not know it yet.
+Key = tuple[str, tuple[str, ...], int | None]
 
 # How much memory an entry takes besides its value, roughly: for the entry itself, and for each name in its key.
 CACHE_ENTRY_OVERHEAD_BYTES = 500
@@ -183,7 +184,7 @@ class Cache(Generic[V]):
 
 
 def _change_affects_key(change: Change, key: Key) -> bool:
-    application, names = key
+    application, names, _ = key
     return (application in ("", change.application) or not change.application) and (not change.name or change.name in names)
 
 

@@ -72,6 +72,7 @@ class ChangeFeed:
         self.is_connected = False
         for subscriber in self._subscribers:
             subscriber.on_disconnected()
+        self.wake()
 
     def invalidate(self, changes: Sequence[Change]) -> None:
         """Drop outdated copies after a change by this server. `publish` wakes the waiting requests later."""

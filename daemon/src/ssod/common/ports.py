@@ -11,11 +11,13 @@ from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
+from ssod.core.newest import RowState
 from ssod.core.rights import RowId
 from ssod.db.database import Database
 from ssod.db.records import ServerRecord
+from ssod.db.signing.signer import RowSigner
 from ssod.errors import DatabaseUnavailable
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows
+from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import PeerLook
 from ssod.schemas.pending import KeptInCopy
@@ -142,18 +144,33 @@ class CopyReader(Protocol):
     @property
     def is_database_lost(self) -> bool: ...
 
+    @property
+    def is_kept(self) -> bool: ...
+
+    @property
+    def has_newer_rows(self) -> bool:
+        """Whether it has configurations or rights that the database lacks."""
+
+    @property
+    def has_rows_to_re_encrypt(self) -> bool:
+        """Whether such rows may still need a retired secret."""
+
     def find_problem(self) -> NotInCopy | None:
         """Why the copy answers nothing at all, or None."""
-
-    def before_database_read(self, rows: Sequence[RowId]) -> Callable[[], None]:
-        """Call the result in a thread, before these entries are read. The server then refuses older ones than the copy has seen."""
 
     def follow(self, rows: Sequence[RowId]) -> None:
         """From now on, keep these rows in the copy."""
 
-    async def read(self, rows: Sequence[RowId], function: Callable[[Database], T]) -> tuple[T, datetime]:
+    async def read_state(
+        self, row: RowId, identity: int | None, function: Callable[[RowSigner, RowState], T]
+    ) -> tuple[T, datetime]:
+        """Like `read`, for the row that this server serves to the application with this identity."""
+
+    async def read(
+        self, rows: Sequence[RowId], function: Callable[[Database], T], identity: int | None = None
+    ) -> tuple[T, datetime]:
         """Run a repository's read on the copy, and also return when the copy was last current. `rows` are all on which the result
-        depends, or none for the rights. Raises NotInCopy and NoKeyring.
+        depends, or none for the rights. With `identity`, they must belong to that application. Raises NotInCopy and NoKeyring.
         """
 
 
@@ -164,6 +181,8 @@ class Peers(Protocol):
     async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys: ...
 
     async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows: ...
+
+    async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates: ...
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

@@ -21,11 +21,14 @@ class Expiry(NamedTuple):
 
 
 class ConfigNotes(msgspec.Struct, frozen=True, omit_defaults=True):
-    """People have given the `dates`. `certificates` says when the first certificate in a value ends."""
+    """People have given the `dates`. `certificates` says when the first certificate in a value ends. `activated` names the
+    pending value that has last become current, by its `updated_at` (microseconds since 1970).
+    """
 
     dates: dict[str, FieldDate] = {}
     certificates: dict[str, Seconds] = {}
     pending: Pending | None = None
+    activated: int = 0
 
     def only(self, fields: Collection[str]) -> "ConfigNotes":
         dates = {field: each for field, each in self.dates.items() if field in fields}

@@ -110,3 +110,6 @@ MAX_SHAMIR_SHARES: Final = _register_api_limit(255, "entries", "the shares of an
 MAX_SECRET_BACKUP_BYTES: Final = _register_api_limit(1_000_000, "bytes", "a backup of the master secret", "422 backup-damaged")
 MAX_PRUNE_DAYS: Final = _register_api_limit(36_500, "", "`days` of `prune`")
 MAX_PRUNE_COUNT: Final = _register_api_limit(1000, "", "`count` of `prune`")
+
+# Without the database, a server learns of no change. So it ends a long poll after this time (seconds), and the caller asks another.
+OFFLINE_LONG_POLL_SECONDS: Final = 5.0

@@ -12,13 +12,15 @@ from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAct
 from ssod.errors import VersionConflict
 
 GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
+PENDING_STAYS = "it is a pending value, which its target may have: activate or discard it"
 TARGET_STAYS = "this does not change the target back. If the target has the newer password, set the old one there, or undo this"
 
 
 class Target(NamedTuple):
     """The `version` that an entry must get back, or 0 if it must not exist. With `written_before`, the version is the right one
     only if it is older than this time. `expected` is the current version on which the choice depends. `was_restored`
-    means that the last change has brought back this version, which may have expired by that.
+    means that the last change has brought back this version, which may have expired by that. With `spares_pending`, no pending
+    value changes.
     """
 
     name: str
@@ -28,6 +30,7 @@ class Target(NamedTuple):
     is_disabled_by_user: bool = False
     expected: int | None = None
     was_restored: bool = False
+    spares_pending: bool = False
 
 
 class ChangesSince(NamedTuple):
@@ -89,7 +92,8 @@ def target_at_time(changes: ChangesSince, time: int) -> Target:
         return Target(first.name, version, "its own user has changed it since")
     if version:
         is_certain = changes.version_before == version and changes.action_before != "delete"
-        return Target(first.name, version, written_before=None if is_certain else time, was_restored=last.restored == version)
+        written_before, was_restored = None if is_certain else time, last.restored == version
+        return Target(first.name, version, written_before=written_before, was_restored=was_restored, spares_pending=True)
     is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
     return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
 
@@ -123,6 +127,14 @@ def _why_not_restorable(target: Target, content: VersionContent, destination: De
     return GAP_IN_HISTORY if target.written_before is not None and content.updated_at > target.written_before else None
 
 
+def _why_pending_stays(target: Target, old: VersionContent, current: VersionContent | None) -> str | None:
+    if not target.spares_pending or (current is not None and current.values == old.values):
+        return None
+    if current is not None and current.pending is not None:
+        return PENDING_STAYS
+    return "it was a pending value, which is activated or discarded by now" if old.pending is not None else None
+
+
 def plan_step(target: Target, stored: Candidate, destination: Destination) -> Step:
     step, old, current = Step(target.name, "none", stored.current, target.version), stored.content, stored.current_content
     if target.expected not in {None, stored.current}:
@@ -136,7 +148,7 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
     if old is None:
         why = WHY_VERSION_IS_GONE["unreadable"] if stored.is_kept else "was destroyed, has expired, or was not kept"
         return step._replace(action="skip", problem=f"version {target.version} {why}")
-    if (problem := _why_not_restorable(target, old, destination)) is not None:
+    if problem := _why_not_restorable(target, old, destination) or _why_pending_stays(target, old, current):
         return step._replace(action="skip", problem=problem)
     content = _content_to_write(old, current, destination, is_disabled_by_user=target.is_disabled_by_user)
     fields = changed_names(current.values if current else {}, content.values)
@@ -155,7 +167,7 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
 
 def _plan_deletion(step: Step, current: VersionContent | None, destination: Destination) -> Step:
     if current is not None and current.pending is not None:
-        return step._replace(action="skip", problem="it is a pending value, which its target may have: activate or discard it")
+        return step._replace(action="skip", problem=PENDING_STAYS)
     if step.current and not destination.keeps_deleted:
         return step._replace(action="skip", problem="it was created later, and the history would not keep it: delete it yourself")
     return step._replace(action="delete") if step.current else step

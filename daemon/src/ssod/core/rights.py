@@ -29,7 +29,7 @@ Withdrawals = Mapping[str, Withdrawal]
 NEVER_WITHDRAWN = Withdrawal(0, False)
 
 HINT_REJECTED_ROWS = (
-    "after a restore, run `ssoctl database repair` on the master; otherwise see `ssoctl rights check` and"
+    "after a restore, run `ssoctl database repair --newer-rows restore` on the master; otherwise see `ssoctl rights check` and"
     " docs/operations/signed-rights.md"
 )
 
@@ -80,6 +80,16 @@ class Verdict(NamedTuple):
 def row_right(row: RowId) -> str:
     """The right of a row to exist."""
     return "/".join((row.table, *row.key))
+
+
+def identity_right(application: RowId, identity: int) -> str:
+    """Its withdrawal says which of the applications with this name was deleted."""
+    return f"{row_right(application)}/identity/{identity}"
+
+
+def source_right(own_right: str, grant: Mapping[str, object]) -> str:
+    """The right of a unit to get this very value."""
+    return f"{own_right}/{grant['application']}/{grant['config']}/{grant['field']}"
 
 
 def judge_age(signature: Signature, rights: Collection[str], withdrawals: Withdrawals, newest: int) -> Verdict:

@@ -37,6 +37,7 @@ class ServerEndpoints:
             tracking_prefix=os.urandom(4).hex(),
             denials=DenialLog(audit, context.node.clock),
             on_refusal=services.metrics.count_refusal,
+            is_database_lost=lambda: context.copy.is_database_lost,
             admit=context.authorizer.require_right_anywhere,
         )
         self._store = store

@@ -93,20 +93,26 @@ def without_withdrawn_rights(row: Columns, withdrawn: frozenset[str]) -> dict[st
     return {**row, **kept, "fields": fields, "flags": row["flags"] | strict, "enabled": is_enabled}
 
 
-def _application_without_rights(row: Columns) -> Application:
-    """Keep the fields and the type, so that an administrator can write the application again without losing its data."""
-    harmless = {**row, "enabled": False, "administrators": [], "users": [], "flags": {}} | dict.fromkeys(HISTORY_COLUMNS)
+def application_without_rights(row: Columns, *, is_signed: bool) -> Application:
+    """Keep the fields and the type, so that an administrator can write the application again without losing its data. A forged row
+    has no identity, and nothing may depend on its `created_at`.
+    """
+    harmless = {**row, "enabled": False, "administrators": [], "users": [], "flags": {}}
+    if not is_signed:
+        harmless |= dict.fromkeys(HISTORY_COLUMNS)
     if not is_well_formed_application(harmless):
         harmless |= {"fields": [], "type": ApplicationType.CONFIG_STORE}
     application = parse_application(harmless)
     return application._replace(fields=tuple(msgspec.structs.replace(each, masked=True) for each in application.fields))
 
 
-def _application_from_verdict(row: Columns, verdict: Verdict) -> Application:
+def application_from_verdict(row: Columns, verdict: Verdict) -> Application:
     if verdict.grants:
         return parse_application(row)
     remaining = without_withdrawn_rights(row, verdict.withdrawn) if verdict.withdrawn else None
-    return (parse_application(remaining) if remaining else _application_without_rights(row))._replace(rejected=verdict.cause)
+    is_signed = verdict.signature is not None
+    application = parse_application(remaining) if remaining else application_without_rights(row, is_signed=is_signed)
+    return application._replace(rejected=verdict.cause)
 
 
 def application_from_row(connection: SigningConnection, row: Any) -> Application:
@@ -115,22 +121,22 @@ def application_from_row(connection: SigningConnection, row: Any) -> Application
     verdict = signer.check(APPLICATIONS, row._mapping)
     if verdict.cause == "unchecked":
         raise signer.refusal(APPLICATIONS.row_id(row._mapping), verdict.cause)
-    return _application_from_verdict(row._mapping, verdict)
+    return application_from_verdict(row._mapping, verdict)
 
 
-def _select_applications(connection: Connection, names: Collection[str] | None) -> list[Any]:
+def select_applications(connection: Connection, names: Collection[str] | None) -> list[Any]:
     query = select(t.application).order_by(t.application.c.name)
     return list(connection.execute(query if names is None else query.where(t.application.c.name.in_(names))))
 
 
 def read_applications(connection: SigningConnection, names: Collection[str] | None = None) -> list[Application]:
-    return [application_from_row(connection, row) for row in _select_applications(connection, names)]
+    return [application_from_row(connection, row) for row in select_applications(connection, names)]
 
 
 def read_applications_for_policy(connection: SigningConnection, names: Collection[str] | None) -> list[Application]:
     """Like `read_applications`, but one that this server cannot check has no rights, and raises no error."""
-    rows = [row._mapping for row in _select_applications(connection, names)]
-    return [_application_from_verdict(row, connection.signer.check(APPLICATIONS, row)) for row in rows]
+    rows = [row._mapping for row in select_applications(connection, names)]
+    return [application_from_verdict(row, connection.signer.check(APPLICATIONS, row)) for row in rows]
 
 
 def _require_live(name: str, found: Application | None) -> Application:

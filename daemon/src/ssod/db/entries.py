@@ -6,7 +6,7 @@ from functools import cache
 from typing import Any, NamedTuple, TypeVar
 
 from msgspec.structs import replace
-from sqlalchemy import Column, Connection, Table, TextualSelect, text
+from sqlalchemy import Column, Connection, Table, TextualSelect, column, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import EntryKind
@@ -36,11 +36,14 @@ class StoredEntry(NamedTuple):
 
 
 class OpenedEntry(NamedTuple):
-    """`content` is None if the entry is rejected, or if a value cannot be decrypted."""
+    """`content` is None if the entry is rejected, or if a value cannot be decrypted. `archived` is what the history keeps if the
+    entry is replaced. An outdated entry has that too, because a server has signed it.
+    """
 
     plaintexts: Plaintexts
     content: VersionContent | None
     is_rejected: bool
+    archived: VersionContent | None = None
 
     def __repr__(self) -> str:
         return f"OpenedEntry({len(self.plaintexts)} values)"
@@ -59,15 +62,18 @@ def name_column(table: Table) -> Column[str]:
 
 @cache
 def entries_query(dialect: str, kind: EntryKind) -> TextualSelect:
-    """Reads the entries with the `keys` of `encode_pairs`. Pass its rows to `entries_from_rows`."""
+    """Reads the entries with the `keys` of `encode_pairs`. Pass its rows to `entries_from_rows`. The last column, `owner`, is the
+    identity of the entry's application. A signature does not cover it, so it must come from the same statement.
+    """
     table, values, name = ENTRY_TABLES[kind].table, value_table(kind), ENTRY_TABLES[kind].key_columns[1]
     columns = f"v.field, v.envelope, {', '.join(f'e.{each.name}' for each in table.c)}"
+    columns += ", (SELECT coalesce(created_at, 0) FROM application WHERE application.name = e.application) AS owner"
     tables = f"{table.name} AS e LEFT JOIN {values.name} AS v ON v.application = e.application AND v.{name} = e.{name}"
     wanted, is_wanted = f"({WANTED_PAIRS_SQL[dialect]}) AS wanted", f"e.application = wanted.application AND e.{name} = wanted.name"
     sql = f"SELECT {columns} FROM {wanted} CROSS JOIN {tables} WHERE {is_wanted}"  # noqa: S608  our own tables
     if dialect == "postgresql":  # search for each key separately, like `where_any_of`
         sql = f"SELECT found.* FROM {wanted}, LATERAL (SELECT {columns} FROM {tables} WHERE {is_wanted} OFFSET 0) AS found"  # noqa: S608
-    return text(sql).columns(values.c.field, values.c.envelope, *table.c)
+    return text(sql).columns(values.c.field, values.c.envelope, *table.c, column("owner"))
 
 
 def entries_from_rows(kind: EntryKind, rows: Iterable[Sequence[Any]]) -> dict[EntryKey, StoredEntry]:
@@ -75,7 +81,7 @@ def entries_from_rows(kind: EntryKind, rows: Iterable[Sequence[Any]]) -> dict[En
     which has a valid signature.
     """
     entries: dict[EntryKey, StoredEntry] = {}
-    for field, envelope, *columns in rows:
+    for field, envelope, *columns, _ in rows:
         key = columns[0], columns[1]
         if key not in entries:
             entries[key] = StoredEntry(dict(zip(ENTRY_TABLES[kind].column_names, columns, strict=True)), {})
@@ -97,10 +103,11 @@ def open_entry(
     """Check and decrypt an entry. A rejected one has no content, so that no rollback can sign what somebody has forged."""
     table, row = ENTRY_TABLES[kind], entry.row
     plaintexts = signer.decrypt_values(table, row, entry.envelopes, known or {})
-    if signer.is_checked and signer.inspect(table, row, entry.envelopes, plaintexts).cause is not None:
+    cause = signer.inspect(table, row, entry.envelopes, plaintexts).cause if signer.is_checked else None
+    if cause not in {None, "outdated"}:
         return OpenedEntry({}, None, True)
     if signer.keyring is None or len(plaintexts) < len(entry.envelopes):
-        return OpenedEntry(plaintexts, None, False)
+        return OpenedEntry(plaintexts, None, cause is not None)
     values = {field: each.decode() for (field, _), each in plaintexts.items()}
     notes = parse_notes(row.get("notes"))
     content = VersionContent(
@@ -113,7 +120,7 @@ def open_entry(
         dates={field: each for field, each in notes.dates.items() if field in values},
         pending=notes.pending and replace(notes.pending, claim=None),
     )
-    return OpenedEntry(plaintexts, content, False)
+    return OpenedEntry(plaintexts, None if cause else content, cause is not None, content)
 
 
 def entry_not_found_error(kind: EntryKind, application: str, name: str) -> NotFound:

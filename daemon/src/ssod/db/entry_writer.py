@@ -9,6 +9,7 @@ from datetime import datetime
 from types import MappingProxyType
 from typing import NamedTuple
 
+from msgspec.structs import replace as replace_struct
 from sqlalchemy import func, select
 
 from ssod.core.config_notes import NO_NOTES, ConfigNotes, plan_notes
@@ -16,14 +17,16 @@ from ssod.core.field_dates import Dates, date_changes
 from ssod.core.generation import GenerationRule
 from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
+from ssod.core.newest import Record, RowState, SignedRow, newer_row_error
 from ssod.core.pending import TARGET_CHANGE
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change
 from ssod.db.clock import as_utc
 from ssod.db.config_notes import find_certificates, note_columns, read_current_notes
 from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
-from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
+from ssod.db.history import EntryChange, EntryKey, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
@@ -38,8 +41,8 @@ class WriteOptions(NamedTuple):
     With `merge`, the other fields keep their values, except for those in `remove`. `restored` is the old version that comes back.
     A field in `generate` gets its new value only if it has none.
 
-    Only configurations have the rest. `dates` are those that the caller gives. `notes` replace the stored ones. `changes_target`
-    records that the target has the new values too.
+    Only configurations have the rest. `dates` are those that the caller gives. `notes` replace the stored ones. With `activated`
+    (see ConfigNotes), the target has the new values too. `lowest` is the lowest number that the new version may get.
     """
 
     if_version: int | None = None
@@ -52,7 +55,12 @@ class WriteOptions(NamedTuple):
     generate: Mapping[str, GenerationRule] = MappingProxyType({})
     dates: Dates = MappingProxyType({})
     notes: ConfigNotes | None = None
-    changes_target: bool = False
+    activated: int = 0
+    lowest: int = 0
+
+    @property
+    def builds_on_stored(self) -> bool:
+        return self.merge or bool(self.generate)
 
 
 class WriteContext(NamedTuple):
@@ -97,8 +105,8 @@ def write_entries(
     """Store a new version of each entry. The transaction must have locked the environment.
 
     Raises StaleMasterSecret unless the new values are encrypted with the current secret (promise 6). Also raises
-    ApplicationNotFound, VersionConflict, ConfigDeleted, the NotFound of the kind, and InvalidValue if an application cannot have an
-    entry.
+    ApplicationNotFound, VersionConflict, ConfigDeleted, RowNotTrusted, the NotFound of the kind, and InvalidValue if an application
+    cannot have an entry.
     """
     if not writes:
         return []
@@ -108,8 +116,14 @@ def write_entries(
     if any(each.context.key_id not in (None, basis.current_key_id) for each in writes):
         raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
     live = applications.read_live(connection, basis.applications)
-    _require_fit(kind, writes, live)
-    _require_expected_versions(connection, kind, writes, live, basis)
+    if not connection.signer.is_copying:
+        _require_fit(kind, writes, live)
+    newer = _recall(connection, kind, basis)
+    for each in writes:
+        if each.options.builds_on_stored and (each.application, each.name) in newer:
+            raise newer_row_error(RowId(kind, (each.application, each.name)))
+    served = {key: each for key, each in newer.items() if kind == "config" and connection.signer.is_served(each)}
+    _require_expected_versions(connection, kind, writes, live, basis, served)
     for each in writes:
         if each.options.generate and (key := (each.application, each.name)) not in basis.entries:
             refuse_to_generate_if_deleted(connection, live[each.application], each.name, basis.newest[key])
@@ -117,6 +131,15 @@ def write_entries(
     written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
     history.rows.send(connection)
     return written
+
+
+def _recall(connection: SigningConnection, kind: EntryKind, basis: WriteBasis) -> dict[EntryKey, RowState]:
+    """The newer states that the database has lost. While the environment is locked, nobody waits for the copy's disk in vain."""
+    signer = connection.signer
+    if not signer.lost_rows.is_likely:
+        return {}
+    stored = {RowId(kind, key): basis.entries[key].row if key in basis.entries else None for key in basis.newest}
+    return {(row.key[0], row.key[1]): each for row, each in signer.recall(connection, ENTRY_TABLES[kind], stored).items()}
 
 
 def _add_write(
@@ -127,7 +150,7 @@ def _add_write(
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
     old = open_entry(signer, kind, application, stored, write.plaintexts) if stored else OpenedEntry({}, None, False)
     kept: dict[str, bytes] = {}
-    if stored is not None and (options.merge or options.generate):
+    if stored is not None and options.builds_on_stored:
         if old.is_rejected:
             signer.require(table, stored.row, stored.envelopes)
         if filled := stored.envelopes.keys() & options.generate.keys():
@@ -159,10 +182,11 @@ def _add_write(
         name=write.name,
         action=write_action(current, options.restored, undelete=options.is_undelete),
         current=current,
-        content=old.content,
+        content=old.archived,
         fields=[*changes.names, *attributes],
         removed=changes.removed,
         restored=options.restored,
+        lowest=options.lowest,
     )
     version = history.record(application, kind, change, newest)
     row = {
@@ -175,7 +199,12 @@ def _add_write(
         row["exclusive_id"] = row["external_id"] if requires_unique_external_ids(application.type) else None
     else:
         row |= note_columns(notes, version)
-    rows.put(table.table, signer.sign(table, row, stored.row if stored else None, {**kept, **write.envelopes}, plaintexts))
+    envelopes = {**kept, **write.envelopes}
+    row = signer.sign(table, row, stored.row if stored else None, envelopes, plaintexts)
+    rows.put(table.table, row)
+    if kind == "config":
+        record = Record(version, history.last_time)
+        signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record)
     values = value_table(kind)
     for name, envelope in write.envelopes.items():
         rows.put(values, {**key, "field": name, "key_id": context.key_id, "envelope": envelope})
@@ -194,7 +223,10 @@ def _plan_notes(
     notes = plan_notes(
         base, options.dates, values.keys(), new_values, find_certificates(values), int(write.context.now.timestamp())
     )
-    return notes, [*date_changes(before.dates, notes.dates, changes.names), *([TARGET_CHANGE] if options.changes_target else [])]
+    if activated := options.activated or before.activated:
+        notes = replace_struct(notes, activated=activated)
+    changes_target = notes.activated != before.activated
+    return notes, [*date_changes(before.dates, notes.dates, changes.names), *([TARGET_CHANGE] if changes_target else [])]
 
 
 def _require_fit(kind: EntryKind, writes: Sequence[EntryWrite], applications: Mapping[str, Application]) -> None:
@@ -216,7 +248,9 @@ def _require_expected_versions(
     writes: Sequence[EntryWrite],
     applications: Mapping[str, Application],
     basis: WriteBasis,
+    served: Mapping[EntryKey, RowState],
 ) -> None:
+    """A caller has read a `served` state, and not the stored one."""
     conflicts = []
     for each in writes:
         key, expected = (each.application, each.name), each.options.if_version
@@ -226,6 +260,8 @@ def _require_expected_versions(
         found = stored.version if stored else 0
         if stored is None and each.options.is_cas:
             found = _deleted_version(connection, applications[each.application], each, basis.newest[key])
+        if key in served and served[key].row is not None and each.options.restored is None:
+            found = served[key].record.version
         if expected not in (None, found):
             conflicts.append((each, f"is at version {found}, and version {expected} was expected"))
     if conflicts:
@@ -273,9 +309,17 @@ def delete_entries(
     table = ENTRY_TABLES[kind]
     history, basis = _begin(connection, kind, application, versions, author)
     numbers = {}
+    for key, newer in _recall(connection, kind, basis).items():
+        history.begin_after(newer.stamp)
+        is_served = kind == "config" and newer.row is not None and connection.signer.is_served(newer)
+        if is_served and key not in basis.entries and versions[key[1]] in (None, newer.record.version):
+            # Only local copies have it, and this record tells them that it is deleted.
+            numbers[key[1]] = number = max(newer.record.version, *basis.newest[key])
+            history.add_record(application.name, kind, EntryChange(name=key[1], action="delete"), number, number)
+            history.rows.announce(Change(kind, *key))
     for (_, name), stored in basis.entries.items():
         if versions[name] in (None, stored.version):
-            content = open_entry(connection.signer, kind, application, stored).content
+            content = open_entry(connection.signer, kind, application, stored).archived
             change = EntryChange(name=name, action="delete", current=stored.version, content=content)
             numbers[name] = history.record(application, kind, change, basis.newest[application.name, name])
             for each in (value_table(kind), table.table):
@@ -299,7 +343,7 @@ def delete_fields(
     history, basis = _begin(connection, kind, application, names, author)
     for (_, name), stored in basis.entries.items():
         if removed := sorted(stored.envelopes.keys() & set(fields)):
-            content = open_entry(connection.signer, kind, application, stored).content
+            content = open_entry(connection.signer, kind, application, stored).archived
             change = EntryChange(
                 name=name, action="change", current=stored.version, content=content, fields=removed, removed=removed
             )

@@ -44,7 +44,7 @@ class NewestVersions(NamedTuple):
 
 class EntryChange(NamedTuple):
     """`current` is the stored version that the change replaces, or 0. `content` is its content, or None if that is unreadable.
-    `removed` are those of the `fields` that lose their value.
+    `removed` are those of the `fields` that lose their value. The new version gets at least the number `lowest`.
     """
 
     name: str
@@ -54,6 +54,7 @@ class EntryChange(NamedTuple):
     fields: Sequence[str] = ()
     removed: Sequence[str] = ()
     restored: int | None = None
+    lowest: int = 0
 
 
 def write_action(current: int, restored: int | None, *, undelete: bool = False) -> Action:
@@ -141,6 +142,7 @@ class HistoryWriter:
     ) -> None:
         self.connection = connection
         self.rows = RowChanges()
+        self.last_time = 0
         self._author = author
         self._max_trimmed = max(1, MAX_TRIMMED_VERSIONS // max(1, batch_size))
         # Each record gets its own time, so that the times give the order of all changes.
@@ -154,8 +156,13 @@ class HistoryWriter:
         other._author = author
         return other
 
+    def begin_after(self, time: int) -> None:
+        """A deletion must be later than a lost row, even if the database's clock has gone back."""
+        self._times = itertools.count(max(self.next_time(), time + 1))
+
     def next_time(self) -> int:
-        return next(self._times)
+        self.last_time = next(self._times)
+        return self.last_time
 
     def record(
         self, application: Application, kind: EntryKind, change: EntryChange, newest: NewestVersions, *, trim: bool = True
@@ -207,7 +214,7 @@ def _number_after(application: str, kind: EntryKind, change: EntryChange, replac
     if change.action == "delete":
         return replaced
     if change.action != "undelete" or kind == "application":
-        return max(replaced, *newest) + 1
+        return max(max(replaced, *newest) + 1, change.lowest)
     if change.current or not change.restored == newest.kept >= newest.recorded:
         raise VersionConflict(f"{application}/{change.name} was changed meanwhile", next_step="look at its history")
     return newest.kept

@@ -161,7 +161,8 @@ ALL_DATA_MARKER = ""
 class Application(NamedTuple):
     """`deleting` has the names of fields whose values are being deleted, or ALL_DATA_MARKER. Nobody can read these values any
     more. If the stored row has rights that do not count, they are left out here, and `rejected` says why. `created_at` tells this
-    application from earlier ones with its name, whose old versions its administrators must not read. It is 0 for the first one.
+    application from others with its name, so it is its identity. It is negative if no earlier one is known, whose old versions
+    its administrators must not read. Up to release 0.3.0, it was 0 then. With `is_lost`, only the local copy has the application.
     """
 
     name: str
@@ -178,6 +179,12 @@ class Application(NamedTuple):
     rejected: Cause | None = None
     history: HistoryLimits = DEFAULT_HISTORY_LIMITS
     created_at: int = 0
+    is_lost: bool = False
+
+    @property
+    def identity(self) -> int | None:
+        """None if the row is forged."""
+        return None if self.rejected in {"unsigned", "altered"} else self.created_at
 
     @property
     def visible_to_callers(self) -> Application | None:
@@ -211,7 +218,7 @@ class AccessPolicy(NamedTuple):
     """The data for decisions about access. `members` has the principals of each environment-wide role, by the name of the role.
 
     `disabled_at` is when SSO was disabled, or None if it is enabled. `unchecked_members` are those whose signatures this server
-    cannot check.
+    cannot check. `stamps` has the time of each application's signature, by name.
     """
 
     applications: tuple[Application, ...]
@@ -219,6 +226,7 @@ class AccessPolicy(NamedTuple):
     disabled_at: datetime | None
     revoked: tuple[Revocation, ...] = ()
     unchecked_members: dict[str, frozenset[str]] = {}  # noqa: RUF012  never modified
+    stamps: dict[str, int] = {}  # noqa: RUF012  never modified
 
 
 class UnitCredential(NamedTuple):

@@ -167,7 +167,7 @@ application = Table(
     # The limits of the history. NULL means the default.
     Column("history_versions", Integer),
     Column("history_days", Integer),
-    # Set if an earlier application had this name: when this one was created, in microseconds since 1970.
+    # When this one was created, in microseconds since 1970. Negative or NULL unless an earlier application had this name.
     Column("created_at", BigInteger),
     Column("signature", LargeBinary),
 )

@@ -41,7 +41,7 @@ class ExpiringService(ServiceBase):
             each
             for each in values
             if application_name in (None, each.application)
-            and self._authorizer.has_right(call.caller, "list configuration", self._policy.cached_application(each.application))
+            and self._authorizer.has_right(call.caller, "list configuration", self._policy.stored_application(each.application))
         ], now
 
     async def read_for_warnings(self) -> tuple[list[ExpiringValue], float]:

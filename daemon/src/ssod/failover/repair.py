@@ -7,7 +7,8 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
-from ssod.core.local_copy import NewerRowsChoice
+from ssod.core.newest import NewerRowsChoice, next_generation
+from ssod.db.clock import to_microseconds
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
@@ -70,10 +71,11 @@ class RepairService(ServiceBase):
         self._mastership = mastership
         self._repository = repository
         self._rights = rights
+        self._copy = context.copy
         self._copies = copies
         self._accept_restore = accept_restore
 
-    async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice = "keep") -> RepairResult:
+    async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice | None = None) -> RepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
@@ -86,21 +88,15 @@ class RepairService(ServiceBase):
         repairable = node.view.lost_changes.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.health.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
-        elif repairable or newer_rows != "keep":
+        elif repairable or newer_rows in {"restore", "discard"}:
             node.require_master()
-        newer = NewerRows()
-        if node.rights.is_checked and node.keyring is not None and node.settings.may_become_master:
-            # Before the servers accept older rows, so that no program gets one that a copy can replace.
-            is_restoring = newer_rows == "restore" and not dry_run
-            if is_restoring and repairable:
-                await self._write_back_losses(permit)
-            newer = await self._copies.run(permit, dry_run=not is_restoring)
-        rows = await self._write_back(permit, dry_run=dry_run, discards=newer_rows == "discard")
+        newer, rows = await self._write_back(permit, newer_rows, dry_run=dry_run)
         if not dry_run:
             await self._accept_restore()
         lost = [each for each in node.view.lost_changes.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [*(each for each in repairable if each not in lost), *rows]
-        has_changed = bool(repaired or (newer.rows and newer_rows != "keep"))
+        has_changed_rows = bool(newer.rows or newer.older or (newer.destroyed if newer_rows == "restore" else newer.skipped))
+        has_changed = bool(repaired) or (has_changed_rows and newer_rows in {"restore", "discard"})
         return RepairResult(has_changed, repaired, lost, node.view.lost_changes.missing_key_ids(node.keyring), newer)
 
     async def activate_and_repair(
@@ -113,39 +109,61 @@ class RepairService(ServiceBase):
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.view.lost_changes.repairable_losses(self._node.keyring)
         if repairable and not dry_run:
-            await self._write_back(permit, dry_run=False)
+            await self._write_back(permit, None, dry_run=False)
         if (changed or repairable or after_restore) and not dry_run:
             await self._accept_restore()
         return changed or bool(repairable), replies
 
-    async def _write_back(self, permit: Permit, *, dry_run: bool, discards: bool = False) -> list[str]:
-        """Repair the environment and the rights. Returns a phrase for each repaired row."""
+    async def _write_back(self, permit: Permit, choice: NewerRowsChoice | None, *, dry_run: bool) -> tuple[NewerRows, list[str]]:
+        """Repair the environment and the rights. Returns what the local copies have, and a phrase for each repaired row."""
         node = self._node
         has_losses = bool(node.view.lost_changes.repairable_losses(node.keyring))
+        is_restoring = choice == "restore" and not dry_run
+        if is_restoring and has_losses:
+            await self._write_back_losses(permit)
+        newer, highest_rank, rows = NewerRows(), 0, []
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
-        rows = await self._repair_rights(permit, dry_run=dry_run, discards=discards) if has_rights else []
-        if has_losses and not dry_run:
+        if has_rights and node.settings.may_become_master:
+            # Before the generation rises, so that no program gets an older row that a copy can replace.
+            newer, highest_rank = await self._copies.run(permit, dry_run=not is_restoring)
+        if has_rights:
+            older = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
+            rows = await self._repair_rights(permit, dry_run=dry_run)
+            if choice is not None or self._may_go_back(newer, has_older_rows=bool(older)):
+                rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
+                if not dry_run:
+                    await self._raise_generation(highest_rank, discards=choice == "discard")
+        if has_losses and not dry_run and not is_restoring:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
             await self._policy.reload()
             await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
-        return rows
+        return newer, rows
 
-    async def _repair_rights(self, permit: Permit, *, dry_run: bool, discards: bool) -> list[str]:
-        """Remove the withdrawn rights from the rows, and make all servers accept older rows. Another server may have seen a newer
-        one, so do this even if this server has noticed nothing.
+    def _may_go_back(self, newer: NewerRows, *, has_older_rows: bool) -> bool:
+        """Without a decision, the servers accept older rows only if no copy has a newer one. A copy that nobody could ask may have
+        one. That must not keep a program waiting whose row this server refuses.
         """
-        node = self._node
-        older = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
+        if newer.needs_decision or self._copy.has_newer_rows:
+            return False
+        has_asked_all = self._node.settings.may_become_master and not newer.silent_servers
+        return has_asked_all or has_older_rows or not self._copy.is_kept
+
+    async def _repair_rights(self, permit: Permit, *, dry_run: bool) -> list[str]:
+        """Remove the withdrawn rights from the rows."""
         if not dry_run:
             permit.audit("repair rights")
-        withdrawn = await self._executor(self._rights.repair, node.clock.now().utc, dry_run=dry_run)
-        if not dry_run:
-            ledger = node.ledger
-            await self._ledger_sync.publish(
-                Ledger(ledger.environment, repairs=ledger.repairs + 1, discards=ledger.discards + discards)
-            )
-        return [*(_describe_withdrawal(right) for right in withdrawn), *(f"{row} as the current version" for row in older)]
+        withdrawn = await self._executor(self._rights.repair, self._node.clock.now().utc, dry_run=dry_run)
+        return list(map(_describe_withdrawal, withdrawn))
+
+    async def _raise_generation(self, highest_rank: int, *, discards: bool) -> None:
+        """Make all servers and readers accept the database's rows. One of them may have seen a newer row, so do this even if this
+        server has noticed nothing.
+        """
+        times = highest_rank, to_microseconds(self._node.utc_now()), await self._executor(self._repository.read_time)
+        ledger = self._node.ledger
+        generation = next_generation(ledger.repairs, times)
+        await self._ledger_sync.publish(Ledger(ledger.environment, repairs=generation, discards=generation * discards))
 
     async def _write_back_losses(self, permit: Permit) -> None:
         node = self._node

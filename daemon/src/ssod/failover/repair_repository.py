@@ -11,6 +11,7 @@ from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancel_revocatio
 from ssod.db import schema as t
 from ssod.db.bulk import is_any_pair
 from ssod.db.changes import Change, announce_changes
+from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Repository
 from ssod.db.environment import master_transaction
 from ssod.db.ledger import put_ledger_records, read_ledger
@@ -39,6 +40,10 @@ class RepairPlan(NamedTuple):
 
 
 class RepairRepository(Repository):
+    def read_time(self) -> int:
+        with self._database.read_only_connection() as connection:
+            return read_database_microseconds(connection)
+
     def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
         with self._database.read_only_connection() as connection:  # no index has these, so search before the lock

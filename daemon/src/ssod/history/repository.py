@@ -4,7 +4,7 @@ import hashlib
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, Table, exists, select
+from sqlalchemy import ColumnElement, Connection, Table, exists, func, select
 
 from ssod.core.crypto.envelope import cut_key_id
 from ssod.core.crypto.old_version import VersionContent, old_version_place, open_old_version
@@ -19,10 +19,13 @@ from ssod.core.history import (
 )
 from ssod.core.limits import MAX_HISTORY_VERSIONS
 from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_versions
+from ssod.core.newest import destruction_key
 from ssod.core.pending import PENDING_SUFFIX
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import parse_application, read_live_application
 from ssod.db.bulk import delete_and_return
+from ssod.db.clock import read_database_microseconds
 from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries
 from ssod.db.entry_writer import delete_entries
@@ -82,7 +85,7 @@ def read_old_definition(connection: SigningConnection, name: str, version: int) 
     return OldDefinition(parse_application(content.attributes)._replace(version=version), grants)
 
 
-def _read_current_version(connection: Connection, entry: Entry) -> int | None:
+def read_current_version(connection: Connection, entry: Entry) -> int | None:
     table = ENTRY_TABLES[entry.kind].table
     return connection.scalar(
         select(table.c.version).where(table.c.application == entry.application, name_column(table) == entry.name)
@@ -97,7 +100,7 @@ class HistoryRepository(Repository):
     def list_versions(self, application: Application, entry: Entry, periods: Periods) -> list[Version]:
         """The versions of a configuration or mapping that belong to these periods, newest first."""
         with self._database.repeatable_read() as connection:  # otherwise, a write between these statements would look like a gap
-            current = _read_current_version(connection, entry)
+            current = read_current_version(connection, entry)
             newest = max(current or 0, *read_newest_versions(connection, entry.kind, [entry.key])[entry.key])
             key_ids = connection.signer.state.signing_key_ids()
             stored = connection.execute(select(_OLD.version, _OLD.key_id).where(entry.in_table(t.old_version)))
@@ -144,7 +147,7 @@ class HistoryRepository(Repository):
                         for field, value in content.values.items()
                         if value and field not in public
                     }
-                    for number, content in _read_all_versions(connection, application, each)
+                    for number, content in read_all_versions(connection, application, each)
                     if content is not None and (each is entry or content.created_at == application.created_at)
                 }
                 for each in (entry, entry._replace(name=entry.name + PENDING_SUFFIX))
@@ -180,17 +183,39 @@ class HistoryRepository(Repository):
         version, unless `include_current` allows to delete the entry.
         """
         with self._database.write_transaction() as connection:
-            application, current = read_live_application(connection, entry.application), _read_current_version(connection, entry)
-            deleted = []
-            if current in versions:
-                if not include_current:
-                    raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
-                deleted = list(delete_entries(connection, entry.kind, application, {entry.name: current}, author).values())
-            wanted = _OLD.version.in_([*versions, *deleted])
-            removed = delete_and_return(connection, [_OLD.version], entry.in_table(t.old_version), wanted)
-            destroyed = sorted({*(row.version for row in removed), *deleted})
-            _record_for_old_versions(connection, entry, "destroy", destroyed, author)
-            return destroyed
+            application, current = read_live_application(connection, entry.application), read_current_version(connection, entry)
+            if current in versions and not include_current:
+                raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
+            if entry.kind == "config" and connection.signer.is_checked:
+                _withdraw_versions(connection, application, entry, versions)
+            return destroy_versions(connection, application, entry, versions, author)
+
+
+def _withdraw_versions(connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int]) -> None:
+    """Tell the ledger, so that the local copies erase these versions too, and no restore brings them back."""
+    signer, row = connection.signer, RowId(entry.kind, entry.key)
+    signer.use_database_clock(read_database_microseconds(connection) / 1_000_000)
+    destroyed, kept = set[str](), set[str]()
+    for number, content in read_all_versions(connection, application, entry):
+        if content is not None:
+            key = destruction_key(row, content.created_at, content.updated_at, len(content.values))
+            (destroyed if number in versions else kept).add(key)
+    # The time must not be before the rank of a version, and the last change of the entry is after all of them.
+    changed_at = connection.scalar(select(func.max(_H.at + 0)).where(entry.in_table(t.history))) or 0
+    signer.withdraw(destroyed - kept, max(changed_at, signer.decisions.generation))
+
+
+def destroy_versions(
+    connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int], author: Author
+) -> list[int]:
+    """Returns those that were stored. If one is the current version, this deletes the entry."""
+    deleted = []
+    if (current := read_current_version(connection, entry)) in versions:
+        deleted = list(delete_entries(connection, entry.kind, application, {entry.name: current}, author).values())
+    removed = delete_and_return(connection, [_OLD.version], entry.in_table(t.old_version), _OLD.version.in_([*versions, *deleted]))
+    destroyed = sorted({*(row.version for row in removed), *deleted})
+    _record_for_old_versions(connection, entry, "destroy", destroyed, author)
+    return destroyed
 
 
 def _record_for_old_versions(
@@ -202,11 +227,15 @@ def _record_for_old_versions(
     history.rows.send(connection)
 
 
-def _read_all_versions(
-    connection: SigningConnection, application: Application, entry: Entry
-) -> Iterator[tuple[int, VersionContent | None]]:
+def read_old_versions(connection: SigningConnection, entry: Entry) -> Iterator[tuple[int, VersionContent | None]]:
     """One at a time, because each may be large."""
     for number in connection.scalars(select(_OLD.version).where(entry.in_table(t.old_version))).all():
         yield number, read_old_version(connection, entry, number)
+
+
+def read_all_versions(
+    connection: SigningConnection, application: Application, entry: Entry
+) -> Iterator[tuple[int, VersionContent | None]]:
+    yield from read_old_versions(connection, entry)
     for stored in read_entries(connection, entry.kind, entry.application, [entry.name]).values():
-        yield stored.version, open_entry(connection.signer, entry.kind, application, stored).content
+        yield stored.version, open_entry(connection.signer, entry.kind, application, stored).archived

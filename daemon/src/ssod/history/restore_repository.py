@@ -29,6 +29,7 @@ from ssod.core.restore import (
     skip_taken_accounts,
     target_at_time,
 )
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
 from ssod.db.bulk import where_any_of
@@ -231,6 +232,8 @@ def _plan_steps(
         same_version = [name for name in names if wanted[name] == version]
         envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
     live = {} if is_empty else read_entries(connection, kind, application.name, names)
+    stored = {RowId(kind, (application.name, name)): live[name].row if name in live else None for name in names}
+    connection.signer.recall(connection, ENTRY_TABLES[kind], stored)
     newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
     activated = _read_last_activations(connection, application.name, names) if kind == "config" else {}
 
@@ -263,7 +266,8 @@ def _entry_write(application: str, kind: EntryKind, step: Step, keyring: Keyring
             is_undelete=step.action == "undelete",
             notes=ConfigNotes(step.content.dates, pending=step.content.pending),
         ),
-        context=context,
+        # An undelete brings back the same version. The ledger names a destroyed version by this time.
+        context=context._replace(now=from_microseconds(step.content.updated_at)) if step.action == "undelete" else context,
         attributes=step.content.attributes,
         plaintexts={each: values[each[0]].encode() for each in envelopes.items()},
     )

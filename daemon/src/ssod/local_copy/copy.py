@@ -17,44 +17,54 @@ from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.cache_expiry import MAX_CLOCK_SETBACK_SECONDS
 from ssod.core.ha.hints import HINT_START_STANDBY
 from ssod.core.ha.state import Instant
-from ssod.core.rights import RowId, Signature, Verdict
+from ssod.core.newest import RowState, choose, erase
+from ssod.core.rights import RowId, Verdict
 from ssod.db.database import Database
-from ssod.db.schema import REVISION
 from ssod.db.signing.signer import RowSigner
-from ssod.db.signing.tables import Columns, SignedTable
+from ssod.db.signing.state import RightsState
+from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
 from ssod.errors import NoKeyring, Rejected
-from ssod.local_copy.file import COPY_FILE_PATTERN, COPY_FORMAT, CopyCounts, CopyFile, Header, shred_copies
+from ssod.local_copy.conversion import convert_earlier_file, is_disk_error
+from ssod.local_copy.file import COPY_FILE_NAME, COPY_FORMAT, CopyCounts, CopyFile, Header, shred_copies
+from ssod.local_copy.lost_rows import LiveLostRows, StoredLostRows
 from ssod.local_copy.pending import PendingWork
 from ssod.node.state import Node
 from ssod.system import audit_barrier
 
 T = TypeVar("T")
 
-# After these errors of SQLite, the file is still good.
-_DISK_ERRORS = {sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_BUSY}
+_LACKS_LAST_CHANGE = "its local copy lacks the last change"
 
 
 class CopyFailed(Exception):
     """The file cannot be used at the moment. The copy has reported why."""
 
 
-class _CopyDatabase(Database):
-    """Its rows are checked like those of the SSO database, but a bad one says nothing about that database."""
+class _CopySigner(RowSigner):
+    """It checks rows like those of the SSO database, but a bad one says nothing about that database. The generation is the one
+    that the copy has applied, because a later decision may have written back rows that it has not read.
+    """
 
+    def __init__(self, state: RightsState, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
+        super().__init__(state)
+        self.decisions = self.decisions._replace(generation=file.generation)
+        self.lost_rows = StoredLostRows(file)
+        self._on_bad_row = on_bad_row
+
+    def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
+        if verdict.cause in {"unsigned", "altered"}:
+            self._on_bad_row()
+        return verdict
+
+
+class _CopyDatabase(Database):
     def __init__(self, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
         super().__init__(file.engine)
+        self._file = file
         self._on_bad_row = on_bad_row
 
     def new_signer(self) -> RowSigner:
-        on_bad_row = self._on_bad_row
-
-        class Signer(RowSigner):
-            def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
-                if verdict.cause in {"unsigned", "altered"}:
-                    on_bad_row()
-                return verdict
-
-        return Signer(self.rights)
+        return _CopySigner(self.rights, self._file, self._on_bad_row)
 
 
 class LocalCopy:
@@ -64,7 +74,7 @@ class LocalCopy:
         self, node: Node, directory: Path, max_age: float, thread: BlockingExecutor, warn: Callable[[str], None], *, has_file: bool
     ) -> None:
         self.max_age = max_age
-        self.file = CopyFile(directory / COPY_FILE_PATTERN.format(REVISION))
+        self.file = CopyFile(directory / COPY_FILE_NAME)
         self.pending = PendingWork()
         self.header: Header | None = None
         self.counts = CopyCounts()
@@ -79,6 +89,25 @@ class LocalCopy:
         self._warn = warn
         self._database = _CopyDatabase(self.file, self.pending.request_check)
         self._database.use_rights(node.rights)
+        self._is_broken = False
+        self.lost_rows = LiveLostRows(self, self.pending.request_check)
+        node.rights.use_lost_rows(self.lost_rows)
+
+    @property
+    def is_usable(self) -> bool:
+        return self.header is not None and self._node.rights.is_checked and self._node.keyring is not None
+
+    @property
+    def has_newer_rows(self) -> bool:
+        return self.counts.newer > 0
+
+    @property
+    def has_rows_to_re_encrypt(self) -> bool:
+        return self.has_newer_rows and (self.pending.needs_check or self.pending.checked_key_id != self._node.key_id)
+
+    @property
+    def may_have_lost_rows(self) -> bool:
+        return self.header is not None and (self.counts.lost > 0 or not self.pending.is_compared)
 
     @property
     def is_database_lost(self) -> bool:
@@ -95,13 +124,13 @@ class LocalCopy:
             result, is_changed = await self._thread(lambda: self.file.run(function, *arguments))
         except Exception as error:  # an edited file can cause any error
             cause = error.orig if isinstance(error, DBAPIError) else error
-            code = getattr(cause, "sqlite_errorcode", 0)
-            if isinstance(cause, OSError) or (code & 0xFF in _DISK_ERRORS and code != sqlite3.SQLITE_READONLY_DBMOVED):
+            if cause is not None and is_disk_error(cause):
                 problem = f"{self.file.path} cannot be written: {getattr(cause, 'strerror', None) or cause}"
                 if problem != self.disk_problem:
                     self._warn(f"the local copy gets old, because {problem}")
                 self.disk_problem = problem
             else:
+                self._is_broken = True
                 self._give_up(f"it is damaged ({cause if isinstance(cause, sqlite3.Error) else type(cause).__name__})")
             raise CopyFailed from None
         if is_changed:
@@ -122,27 +151,36 @@ class LocalCopy:
         with suppress(CopyFailed):
             if not self.is_kept:
                 await self.run(shred_copies, self.file.path.parent)
-            elif (header := await self.run(self.file.read_header)) is not None:
-                if (header.format, header.environment, header.server) != self._identity():
-                    self._give_up("it belongs to another server, or this server has lost its ledger")
-                elif self._node.settings.may_become_master or not header.has_all_configs:  # a former standby needs less
-                    self.header, self.counts = header, await self.run(self.file.count)
+            elif not await self._open_existing() and self.damage is None and self.file.path.exists():
+                self._give_up("it belongs to another server, or this server has lost its ledger")
 
-    def _identity(self) -> tuple[str, str, str]:
-        return COPY_FORMAT, self._node.ledger.environment, self._node.state.server
+    async def _open_existing(self) -> bool:
+        """The file may have rows that exist nowhere else, so it is made anew only if it is damaged or foreign."""
+        environment, server = self._node.ledger.environment, self._node.state.server
+        if not self.file.path.exists():
+            await self.run(convert_earlier_file, self.file.path, environment, server)
+        header = await self.run(self.file.read_header)
+        if header is None or (header.format, header.environment, header.server) != (COPY_FORMAT, environment, server):
+            return False
+        counts = await self.run(self.file.count)
+        if self._node.settings.may_become_master or not header.has_all_configs or counts.newer:  # a former standby needs less
+            self.header, self.counts = header, counts
+        return True
 
     async def create(self) -> None:
-        (copy_format, environment, server), ledger = self._identity(), self._node.ledger
-        header = Header(
-            format=copy_format,
-            environment=environment,
-            server=server,
-            has_all_configs=self._node.settings.may_become_master,
-            repairs=ledger.repairs,
-            discards=ledger.discards,
-        )
-        await self.run(self.file.create, header)
-        self.header = header
+        node = self._node
+        if not self._is_broken:
+            await self._open_existing()  # the ledger may be back by now
+        if self.header is None:
+            header = Header(
+                format=COPY_FORMAT,
+                environment=node.ledger.environment,
+                server=node.state.server,
+                has_all_configs=node.settings.may_become_master,
+                repairs=node.ledger.repairs,
+            )
+            await self.run(self.file.create, header)
+            self.header, self._is_broken = header, False
 
     async def destroy(self) -> None:
         """Call this when this server was removed from the environment."""
@@ -213,18 +251,6 @@ class LocalCopy:
         self.current_at = Instant(now.monotonic - max(age, header.age), since)
         return None
 
-    def before_database_read(self, rows: Sequence[RowId]) -> Callable[[], None]:
-        rights, sequence, header = self._node.rights, self._node.rights.sequence, self.header
-        is_binding = header is not None and header.repairs == self._node.ledger.repairs and rights.is_checked
-
-        def recall() -> None:
-            with suppress(sqlite3.Error):  # the next update reports it
-                for row in rows if is_binding else ():
-                    if newest := self.file.read_newest(row):
-                        rights.remember(row, Signature(newest, b""), sequence)
-
-        return recall
-
     def follow(self, rows: Sequence[RowId]) -> None:
         if self.is_kept:
             self.pending.add_wanted(rows)
@@ -235,26 +261,46 @@ class LocalCopy:
             return None
         return NotInCopy(problem if self.is_kept else None, HINT_START_STANDBY if node.health.could_borrow_keyring else None)
 
-    async def read(self, rows: Sequence[RowId], function: Callable[[Database], T]) -> tuple[T, datetime]:
-        if (problem := self.find_problem()) is not None:
-            raise problem
-        if self.current_at is None or self.pending.blocks(rows, can_write=self.disk_problem is None):
-            raise NotInCopy("its local copy lacks the last change")
-        as_of, recall = self.current_at.utc, self.before_database_read([row for row in rows if row.table != "unit_credential"])
-
+    async def read_state(
+        self, row: RowId, identity: int | None, function: Callable[[RowSigner, RowState], T]
+    ) -> tuple[T, datetime]:
         def read() -> T:
-            notes = self.file.read_notes(rows)
-            if any(each.is_stale for each in notes.values()):
-                raise NotInCopy("its local copy lacks the last change")
-            if any(each.deleted_at and not each.has_row for each in notes.values() if each.row.table == "config"):
+            entry = self.file.load(SIGNED_TABLES[row.table], [row])[row]
+            if entry.is_stale:
+                raise NotInCopy(_LACKS_LAST_CHANGE)
+            signer = self._database.new_signer()
+            known = erase(row, entry.known, signer.decisions)
+            if (served := choose(known, signer.decisions.generation, identity)) is None:
+                raise LookupError
+            if served.row is None:
                 raise NotInCopy(
                     "its local copy says that this was deleted", "if it must exist, write it again when the database is back"
                 )
-            if any(row.table == "mapping" and row not in notes for row in rows):
+            return function(signer, served)
+
+        return await self._read([row], read)
+
+    async def read(
+        self, rows: Sequence[RowId], function: Callable[[Database], T], identity: int | None = None
+    ) -> tuple[T, datetime]:
+        def read() -> T:
+            notes = self.file.read_notes(rows)
+            if any(each.is_stale for each in notes.values()):
+                raise NotInCopy(_LACKS_LAST_CHANGE)
+            if identity is not None and any(each.has_row and each.identity != identity for each in notes.values()):
+                raise LookupError  # it is of another application with this name
+            if any(row.table == "mapping" and (row not in notes or notes[row].has_lost) for row in rows):
                 raise LookupError  # the caller could get the account of another mapping
-            recall()
             return function(self._database)
 
+        return await self._read(rows, read)
+
+    async def _read(self, rows: Sequence[RowId], read: Callable[[], T]) -> tuple[T, datetime]:
+        if (problem := self.find_problem()) is not None:
+            raise problem
+        if self.current_at is None or self.pending.blocks(rows, can_write=self.disk_problem is None):
+            raise NotInCopy(_LACKS_LAST_CHANGE)
+        as_of = self.current_at.utc
         try:
             return await self._thread(read), as_of
         except (NoKeyring, NotInCopy):

@@ -1,13 +1,15 @@
 """The SQLite file of a local copy. It has the signed tables of the SSO database, and a note on each row that it follows.
 
-Only one thread may use it, except for `read_newest`. Each method that writes is one transaction, which is on the disk afterwards.
+Only one thread may use it, except for `read_stamps` and `load_shared`. Each method that writes is one transaction, which is on
+the disk afterwards.
 """
 
 import sqlite3
 import threading
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 from sqlalchemy import (
@@ -25,52 +27,74 @@ from sqlalchemy import (
     delete,
     func,
     insert,
-    or_,
     select,
+    text,
     tuple_,
     update,
 )
 from sqlalchemy.schema import CreateTable
 
+from ssod.core.newest import FIRST_GENERATION, Known, Record, RowState, SignedRow
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.bulk import is_any_pair
 from ssod.db.signing import tables
 from ssod.db.signing.tables import SignedTable
-from ssod.local_copy.rows import COPIED_TABLES, RESTORED_TABLES, SignedRow, decode_row, encode_row, group_by_table, read_signed_rows
+from ssod.local_copy.rows import COPIED_TABLES, RESTORED_TABLES, decode_row, encode_row, group_by_table, read_signed_rows
 from ssod.seal.files import shred_file
 
 T = TypeVar("T")
 
-COPY_FORMAT = "holdfast local copy 1"
-# Each schema has its own file, so that a downgrade finds the earlier one until the new one is complete.
+COPY_FORMAT = "holdfast local copy 2"
+# Each schema and format has its own file, so that a downgrade finds the earlier one until the new one is complete.
 COPY_FILE_PATTERN = "local-copy-{}.sqlite"
+COPY_FILE_NAME = COPY_FILE_PATTERN.format(f"{t.REVISION}.2")
+# No row has this fingerprint, so the next comparison reads the row.
+UNREAD = b""
+
+
+def _key_columns() -> list[Column[str]]:
+    """The table of a row, and its key. `second` is empty if the key has one part."""
+    return [Column(name, Text, primary_key=True) for name in ("name", "first", "second")]
+
+
+def _state_columns() -> list[Column[int]]:
+    """Those of a RowState."""
+    return [Column(name, BigInteger, nullable=name == "identity") for name in ("stamp", "rank", "identity", "version", "at")]
+
 
 _own = MetaData()
 _header = Table("copy_header", _own, Column("document", LargeBinary, nullable=False))
-# `Entry` describes the columns. `second` is empty if the key has one part.
+# The mirror of each row, which the signed tables have if it `has_row`. A stamp of 0 without a row means that there is no mirror.
+# `lost_stamp` is that of the newest lost state with a row.
 _note = Table(
     "copy_note",
     _own,
-    Column("name", Text, primary_key=True),
-    Column("first", Text, primary_key=True),
-    Column("second", Text, primary_key=True),
-    Column("state", Text, nullable=False),
-    Column("newest", BigInteger, nullable=False),
+    *_key_columns(),
+    Column("is_stale", Boolean, nullable=False),
     Column("fingerprint", LargeBinary),
     Column("has_row", Boolean, nullable=False),
-    Column("deleted_at", BigInteger, nullable=False),
-    Column("kept", LargeBinary),
-    Column("kept_at", BigInteger, nullable=False),
+    Column("has_lost", Boolean, nullable=False),
+    Column("lost_stamp", BigInteger, nullable=False),
+    *_state_columns(),
     sqlite_with_rowid=False,
 )
+_lost = Table(
+    "copy_lost",
+    _own,
+    *_key_columns(),
+    Column("number", BigInteger, primary_key=True),
+    *_state_columns(),
+    Column("is_lost", Boolean, nullable=False),
+    Column("content", LargeBinary),
+)
 _n = _note.c
-_IS_UNSETTLED = or_(_n.state != "current", _n.kept.is_not(None))
+_HAS_LOST = text("has_lost")  # as in the index
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
     """`stamp` is the encrypted time at which the copy was last current, or None before it is complete. `age` is how many seconds
-    have certainly passed since then. `repairs` and `discards` are those of the ledger that the copy has applied.
+    have certainly passed since then. `repairs` is the generation in which the copy has last compared all rows.
     """
 
     format: str
@@ -81,42 +105,47 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     stamp: bytes | None = None
     age: float = 0.0
     repairs: int = 0
-    discards: int = 0
 
 
 class Entry(NamedTuple):
-    """All that the copy has of one row. `row` is served, and `kept` is only for a restore. `newest` is the time of the newest
-    signature that was seen. `fingerprint` is that of the database's row when it was last read.
-
-    The state is "ahead" if the database has gone back, and "stale" if it has a change that the copy could not read.
+    """All that the copy has of one row. `fingerprint` is that of the database's row when it was last read. `is_stale`: the database
+    has a change that the copy could not read, so it serves nothing.
     """
 
-    state: Literal["current", "ahead", "stale"] = "current"
-    newest: int = 0
+    known: Known = Known()
     fingerprint: bytes | None = None
-    row: SignedRow | None = None
-    deleted_at: int = 0
-    kept: SignedRow | None = None
-    kept_at: int = 0
+    is_stale: bool = False
 
 
 class Note(NamedTuple):
-    """An Entry without its rows. `signed_at` is that of the newest row that the copy has, or 0."""
+    """An Entry without its rows. `signed_at` is the stamp of its newest row, and `deleted_at` that of the mirror's deletion."""
 
     row: RowId
-    is_settled: bool
     is_stale: bool
     has_row: bool
+    has_lost: bool
     fingerprint: bytes | None
+    identity: int | None
     signed_at: int
     deleted_at: int
 
 
+class Stamp(NamedTuple):
+    """Of a mirror."""
+
+    stamp: int
+    has_row: bool
+    has_lost: bool
+
+
 class CopyCounts(NamedTuple):
-    """`newer` are the configurations and rights that the database lacks."""
+    """`newer` are the configurations and rights that the database lacks. `lost` also counts mappings, and the deletions about
+    which nobody has decided.
+    """
 
     configs: int = 0
     newer: int = 0
+    lost: int = 0
 
 
 def _pair(row: RowId) -> tuple[str, str]:
@@ -127,8 +156,8 @@ def _row_id(table: SignedTable, first: str, second: str) -> RowId:
     return RowId(table.name, (first, second)[: len(table.key_columns)])
 
 
-def _is_note_of(connection: Connection, table: SignedTable, rows: Iterable[RowId]) -> ColumnElement[bool]:
-    return (_n.name == table.name) & is_any_pair(connection, _n.first, _n.second, map(_pair, rows))
+def _is_note_of(connection: Connection, table: SignedTable, rows: Iterable[RowId], own: Table = _note) -> ColumnElement[bool]:
+    return (own.c.name == table.name) & is_any_pair(connection, own.c.first, own.c.second, map(_pair, rows))
 
 
 def _connect(path: Path) -> sqlite3.Connection:
@@ -151,7 +180,10 @@ class CopyFile:
         self.path = path
         self.engine = create_engine("sqlite://", creator=lambda: _connect(path), poolclass=StaticPool)
         self._reader: sqlite3.Connection | None = None
+        self._reader_engine = create_engine("sqlite://", creator=self._open_reader, poolclass=StaticPool)
         self._reader_lock = threading.Lock()
+        # That of the header.
+        self.generation = FIRST_GENERATION
         self._known_state = self._read_state()
 
     def _read_state(self) -> tuple[int, ...]:
@@ -174,14 +206,26 @@ class CopyFile:
         self.destroy()
         with self.engine.begin() as connection:
             connection.exec_driver_sql("BEGIN")  # the driver begins no transaction for a CREATE
-            for table in (t.certificate, *(each.table for each in COPIED_TABLES), t.config_value, t.mapping_value, _header, _note):
+            for table in (
+                t.certificate,
+                *(each.table for each in COPIED_TABLES),
+                t.config_value,
+                t.mapping_value,
+                *_own.sorted_tables,
+            ):
                 connection.execute(CreateTable(table, include_foreign_key_constraints=[]))
-            connection.exec_driver_sql("CREATE INDEX unsettled ON copy_note (name) WHERE state != 'current' OR kept IS NOT NULL")
+            connection.exec_driver_sql("CREATE INDEX with_lost ON copy_note (name) WHERE has_lost")
             connection.execute(insert(_header).values(document=msgspec.json.encode(header)))
+        self._use(header)
+
+    def _use(self, header: Header) -> Header:
+        self.generation = max(header.repairs, FIRST_GENERATION)
+        return header
 
     def close(self) -> None:
         self.engine.dispose()
         with self._reader_lock:
+            self._reader_engine.dispose()
             if self._reader is not None:
                 self._reader.close()
             self._reader = None
@@ -196,19 +240,40 @@ class CopyFile:
         if not self.path.exists():
             return None
         with self.engine.connect() as connection:
-            return msgspec.json.decode(connection.execute(select(_header.c.document)).scalar_one(), type=Header)
+            return self._use(msgspec.json.decode(connection.execute(select(_header.c.document)).scalar_one(), type=Header))
 
     def write_header(self, header: Header) -> None:
         with self.engine.begin() as connection:
             connection.execute(update(_header).values(document=msgspec.json.encode(header)))
+        self._use(header)
 
-    def read_newest(self, row: RowId) -> int:
-        """`Entry.newest`, or 0. Any thread may call this. Raises sqlite3.Error."""
+    def read_stamps(self, table: SignedTable, rows: Collection[RowId] | None) -> dict[RowId, Stamp]:
+        """Of these rows, or of the whole table. Any thread may call this. Each read of the database does, so it is plain SQL."""
+        sql, pairs = "SELECT first, second, stamp, has_row, has_lost FROM copy_note WHERE name = ?", map(_pair, rows or ())
         with self._reader_lock:
-            self._reader = self._reader or sqlite3.connect(f"{self.path.as_uri()}?mode=ro", uri=True, check_same_thread=False)
-            sql = "SELECT CAST(newest AS INTEGER) FROM copy_note WHERE name = ? AND first = ? AND second = ?"
-            found = self._reader.execute(sql, (row.table, *_pair(row))).fetchall()
-        return int(found[0][0] or 0) if found else 0
+            reader = self._open_reader()
+            if rows is None:
+                found = reader.execute(sql, (table.name,)).fetchall()
+            else:
+                found = [
+                    each for pair in pairs for each in reader.execute(f"{sql} AND first = ? AND second = ?", (table.name, *pair))
+                ]
+        return {_row_id(table, first, second): Stamp(int(stamp), *map(bool, flags)) for first, second, stamp, *flags in found}
+
+    def _open_reader(self) -> sqlite3.Connection:
+        self._reader = self._reader or sqlite3.connect(f"{self.path.as_uri()}?mode=ro", uri=True, check_same_thread=False)
+        return self._reader
+
+    def load_shared(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Entry]:
+        """Like `load`, but any thread may call this."""
+        with self._reader_lock, self._reader_engine.connect() as connection:
+            connection.exec_driver_sql("BEGIN")  # the follower must not write between the statements
+            return self._load(connection, table, rows)
+
+    def list_rows_with_lost_states(self) -> list[RowId]:
+        with self.engine.connect() as connection:
+            found = connection.execute(select(_n.name, _n.first, _n.second).where(_HAS_LOST))
+            return [_row_id(tables.SIGNED_TABLES[name], first, second) for name, first, second in found]
 
     def read_notes(self, rows: Iterable[RowId]) -> dict[RowId, Note]:
         with self.engine.connect() as connection:
@@ -225,7 +290,8 @@ class CopyFile:
 
     def measure(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, int]:
         """About how many bytes `load` needs for each of these rows."""
-        size: Any = func.coalesce(func.length(_n.kept), 0)
+        is_same = [_lost.c[name] == _n[name] for name in ("name", "first", "second")]
+        size: Any = select(func.total(func.length(_lost.c.content))).where(*is_same).scalar_subquery()
         if table.values is not None:
             first, second, _ = table.values.table.primary_key.columns
             total = func.total(func.length(table.values.table.c.envelope))
@@ -237,38 +303,40 @@ class CopyFile:
     def load(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Entry]:
         """Leaves out the rows that the copy does not follow."""
         with self.engine.connect() as connection:
-            notes = {
-                _row_id(table, each.first, each.second): each
-                for each in connection.execute(select(_note).where(_is_note_of(connection, table, rows)))
-            }
-            served = read_signed_rows(connection, table, [row for row, each in notes.items() if each.has_row]) if notes else {}
-        return {
-            row: Entry(
-                state=each.state,
-                newest=each.newest,
-                fingerprint=each.fingerprint,
-                row=served.get(row),
-                deleted_at=each.deleted_at,
-                kept=None if each.kept is None else decode_row(table, each.kept),
-                kept_at=each.kept_at,
-            )
-            for row, each in notes.items()
-        }
+            return self._load(connection, table, rows)
 
-    def save(self, table: SignedTable, entries: Mapping[RowId, Entry], emptied: Iterable[tuple[SignedTable, str]] = ()) -> None:
-        """`emptied` are tables with the name of an application. The copy forgets these entries, but still follows them."""
+    def _load(self, connection: Connection, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Entry]:
+        found = connection.execute(select(_note).where(_is_note_of(connection, table, rows))) if rows else ()
+        notes = {_row_id(table, each.first, each.second): each for each in found}
+        mirrored = read_signed_rows(connection, table, [row for row, each in notes.items() if each.has_row]) if notes else {}
+        lost: defaultdict[RowId, list[RowState]] = defaultdict(list)
+        if with_lost := [row for row, each in notes.items() if each.has_lost]:
+            for each in connection.execute(
+                select(_lost).where(_is_note_of(connection, table, with_lost, _lost)).order_by("number")
+            ):
+                row = None if each.content is None else decode_row(table, each.content)
+                lost[_row_id(table, each.first, each.second)].append(_state(each, each.rank, row, is_lost=each.is_lost))
+        entries = {}
+        for row_id, each in notes.items():
+            has_mirror = row_id in mirrored if each.has_row else each.stamp > 0
+            mirror = _state(each, max(each.rank, each.stamp, self.generation), mirrored.get(row_id)) if has_mirror else None
+            entries[row_id] = Entry(Known(mirror, tuple(lost.get(row_id, ()))), each.fingerprint, each.is_stale)
+        return entries
+
+    def save(self, table: SignedTable, entries: Mapping[RowId, Entry], renewed: Iterable[str] = ()) -> None:
+        """The next comparison reads the entries of the `renewed` applications again."""
         if not entries:
             return
-        served = {row: each.row for row, each in entries.items() if each.row is not None}
+        mirrors = {row: each.known.mirror for row, each in entries.items()}
+        served = {row: each.row for row, each in mirrors.items() if each is not None and each.row is not None}
         with self.engine.begin() as connection:
-            for owned, application in emptied:
-                for each in _tables_of(owned):
-                    connection.execute(delete(each).filter_by(application=application))
-                is_owned = (_n.name == owned.name) & (_n.first == application)
-                connection.execute(update(_note).where(is_owned).values(_note_columns(Entry(state="stale"))))
+            for application in renewed:
+                is_owned = _n.name.in_([each.name for each in tables.LARGE_TABLES]) & (_n.first == application)
+                connection.execute(update(_note).where(is_owned).values(fingerprint=UNREAD))
             for each in _tables_of(table):
                 marks = " AND ".join(f"{name} = ?" for name in table.key_columns)
                 connection.exec_driver_sql(f"DELETE FROM {each.name} WHERE {marks}", [row.key for row in entries])  # noqa: S608
+            connection.execute(delete(_lost).where(_is_note_of(connection, table, entries, _lost)))
             if served:
                 # Nobody signs `exclusive_id`, and the copy may have two owners of an account for a moment.
                 unsigned = {"exclusive_id": None} if table is tables.MAPPINGS else {}
@@ -276,11 +344,9 @@ class CopyFile:
             values = [(*row.key, field, b"", value) for row, each in served.items() for field, value in each.values.items()]
             if values and table.values is not None:
                 connection.exec_driver_sql(f"INSERT INTO {table.values.table.name} VALUES (?, ?, ?, ?, ?)", values)  # noqa: S608
-            notes = [
-                dict(zip(("name", "first", "second"), (row.table, *_pair(row)), strict=True)) | _note_columns(each)
-                for row, each in entries.items()
-            ]
-            connection.execute(insert(_note).prefix_with("OR REPLACE"), notes)
+            _insert(connection, _note, [_note_values(row, each) for row, each in entries.items()])
+            lost = [(row, number, state) for row, each in entries.items() for number, state in enumerate(each.known.lost)]
+            _insert(connection, _lost, [_lost_values(*each) for each in lost])
 
     def delete_rows_without_note(self, table: SignedTable) -> int:
         """No server writes such a row. Returns their number."""
@@ -290,47 +356,58 @@ class CopyFile:
         with self.engine.begin() as connection:
             return connection.execute(delete(table.table).where(~noted.where(*is_same).exists())).rowcount
 
-    def discard_kept(self) -> None:
-        with self.engine.begin() as connection:
-            connection.execute(update(_note).where(_n.kept.is_not(None), _n.state != "stale").values(kept=None, kept_at=0))
-
     def count(self) -> CopyCounts:
-        is_newer = ((_n.state == "ahead") & _n.has_row) | (_n.kept.is_not(None) & (_n.state != "stale"))
-        newer = select(func.count()).where(_n.name.in_([each.name for each in RESTORED_TABLES]), _IS_UNSETTLED, is_newer)
+        is_restored = _n.name.in_([each.name for each in RESTORED_TABLES])
+        newer = select(func.count()).where(_HAS_LOST, is_restored, _n.lost_stamp > 0, ~_n.is_stale)
         with self.engine.connect() as connection:
-            return CopyCounts(connection.scalar(select(func.count()).select_from(t.config)) or 0, connection.scalar(newer) or 0)
+            lost = select(func.count()).where(_lost.c.content.is_not(None) | (_lost.c.rank >= self.generation))
+            queries = select(func.count()).select_from(t.config), newer, lost
+            return CopyCounts(*(connection.scalar(each) or 0 for each in queries))
 
 
 def _tables_of(table: SignedTable) -> list[Table]:
     return [table.table, *([table.values.table] if table.values is not None else [])]
 
 
-def _note_columns(entry: Entry) -> dict[str, Any]:
-    return {
-        "state": entry.state,
-        "newest": entry.newest,
-        "fingerprint": entry.fingerprint,
-        "has_row": entry.row is not None,
-        "deleted_at": entry.deleted_at,
-        "kept": None if entry.kept is None else encode_row(entry.kept),
-        "kept_at": entry.kept_at,
-    }
+def _state(columns: Any, rank: int, row: SignedRow | None, *, is_lost: bool = False) -> RowState:
+    return RowState(columns.stamp, rank, columns.identity, Record(columns.version, columns.at), row, is_lost)
+
+
+def _state_values(state: RowState | None) -> tuple[object, ...]:
+    return (0, 0, None, 0, 0) if state is None else (state.stamp, state.rank, state.identity, *state.record)
+
+
+def _note_values(row: RowId, entry: Entry) -> tuple[object, ...]:
+    mirror, lost, _ = entry.known
+    lost_stamp = max((each.stamp for each in lost if each.row is not None), default=0) if lost else 0
+    has_row = mirror is not None and mirror.row is not None
+    return row.table, *_pair(row), entry.is_stale, entry.fingerprint, has_row, bool(lost), lost_stamp, *_state_values(mirror)
+
+
+def _lost_values(row: RowId, number: int, state: RowState) -> tuple[object, ...]:
+    return row.table, *_pair(row), number, *_state_values(state), state.is_lost, state.row and encode_row(state.row)
+
+
+def _insert(connection: Connection, table: Table, rows: list[tuple[object, ...]]) -> None:
+    if rows:
+        connection.exec_driver_sql(f"INSERT OR REPLACE INTO {table.name} VALUES ({', '.join('?' * len(table.c))})", rows)  # noqa: S608
 
 
 def _read_notes(
     connection: Connection, table: SignedTable, *conditions: ColumnElement[bool], limit: int | None = None
 ) -> list[Note]:
-    columns = _n.first, _n.second, _IS_UNSETTLED, _n.state, _n.has_row, _n.fingerprint, _n.newest, _n.kept_at, _n.deleted_at
+    columns = _n.first, _n.second, _n.is_stale, _n.has_row, _n.has_lost, _n.fingerprint, _n.identity, _n.stamp, _n.lost_stamp
     found = connection.execute(select(*columns).where(*conditions).order_by(_n.first, _n.second).limit(limit))
     return [
         Note(
             row=_row_id(table, first, second),
-            is_settled=not is_unsettled,
-            is_stale=state == "stale",
+            is_stale=is_stale,
             has_row=has_row,
+            has_lost=has_lost,
             fingerprint=fingerprint,
-            signed_at=max(newest if has_row else 0, kept_at),
-            deleted_at=deleted_at,
+            identity=identity,
+            signed_at=max(stamp if has_row else 0, lost_stamp),
+            deleted_at=0 if has_row else stamp,
         )
-        for first, second, is_unsettled, state, has_row, fingerprint, newest, kept_at, deleted_at in found
+        for first, second, is_stale, has_row, has_lost, fingerprint, identity, stamp, lost_stamp in found
     ]

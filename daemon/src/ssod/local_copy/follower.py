@@ -1,12 +1,16 @@
 """Keeps the local copy current. Each `step` does a limited amount of work, and reads announced changes before all else."""
 
 import asyncio
-from collections.abc import AsyncIterator, Collection
+import itertools
+from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from contextlib import suppress
+from types import MappingProxyType
 
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.newest import Decisions, RowState, parse_destruction_key
+from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
@@ -15,9 +19,9 @@ from ssod.errors import DatabaseUnavailable
 from ssod.local_copy.copy import CopyFailed, LocalCopy
 from ssod.local_copy.file import shred_copies
 from ssod.local_copy.pending import Scope, change_of
-from ssod.local_copy.rows import COPIED_TABLES, RIGHTS_TABLES, group_by_table
+from ssod.local_copy.rows import COPIED_TABLES, group_by_table
 from ssod.local_copy.source import CopySource
-from ssod.local_copy.updates import UpdateContext, apply_rows, check_rows, set_rows_aside
+from ssod.local_copy.updates import apply_rows, check_rows, erase_rows, load_batch, mark_rows_stale, update_entry, with_recent
 from ssod.node.context import ServiceBase, ServiceContext
 
 ROWS_PER_PAGE = 500
@@ -38,6 +42,12 @@ async def _is_finished(work: AsyncIterator[None]) -> bool:
     return True
 
 
+def _with_bases(rows: Sequence[RowId]) -> list[RowId]:
+    """An activation moves a value from NAME.next to NAME. So the copy reads NAME first, in the same transaction."""
+    pairs = ((row._replace(key=(row.key[0], row.key[-1].removesuffix(PENDING_SUFFIX))), row) for row in rows)
+    return list(dict.fromkeys(itertools.chain.from_iterable(pairs) if rows[0].table == tables.CONFIGS.name else rows))
+
+
 class CopyFollower(ServiceBase):
     def __init__(self, context: ServiceContext, copy: LocalCopy, source: CopySource) -> None:
         super().__init__(context)
@@ -51,7 +61,9 @@ class CopyFollower(ServiceBase):
         # What the last steps have known. A change of it needs another comparison or check.
         self._known: dict[str, object] = {}
         self._stamp_due = float("-inf")
+        self._applied_decisions: Decisions | None = None
         self._lock = asyncio.Lock()
+        copy.lost_rows.use_database(context.database)
         if copy.is_kept:
             context.feed.subscribe(copy.pending)
 
@@ -92,6 +104,7 @@ class CopyFollower(ServiceBase):
         if copy.header is None:
             await copy.create()
             self._known.clear()
+        await self._apply_ledger()
         self._notice_changes()
         try:
             if can_read:
@@ -100,7 +113,7 @@ class CopyFollower(ServiceBase):
             can_read, self._comparison = False, None
             self._pending.compare_all()
         if not can_read:
-            await self._set_announced_aside()
+            await self._mark_announced_stale()
         is_comparing = can_read and (self._comparison is not None or bool(self._pending.scopes))
         is_checking = not is_comparing and await self._continue_check()
         await self._write_header_if_due()
@@ -117,12 +130,10 @@ class CopyFollower(ServiceBase):
             self._pending.request_check()
             self._stamp_due = float("-inf")
         minute = None if self._feed.is_connected else node.clock.monotonic() // STAMP_INTERVAL
-        if self._has_changed("repairs", (ledger.repairs, ledger.discards, minute)):
+        if self._has_changed("repairs", (ledger.repairs, minute)):
             self._pending.compare_all()
         if self._has_changed("roster", environment and environment.roster):
             self._pending.add_scopes(Scope(tables.SERVERS))
-        if self._has_changed("withdrawals", node.rights.withdrawals) and self._copy.counts.newer:
-            self._pending.add_scopes(*map(Scope, RIGHTS_TABLES))
 
     def _keyring_to_encrypt(self) -> Keyring | None:
         node, keyring = self._node, self._node.keyring
@@ -146,10 +157,10 @@ class CopyFollower(ServiceBase):
         if was_comparing or self._copy.current_at is None or header.stamp is None:
             self._stamp_due = float("-inf")
         self._copy.mark_current(started)
-        settled = replace(header, repairs=ledger.repairs, discards=ledger.discards, has_all_configs=self._has_all(tables.CONFIGS))
+        if self._feed.is_connected:
+            self._pending.mark_compared()
+        settled = replace(header, repairs=ledger.repairs, has_all_configs=header.has_all_configs or self._has_all(tables.CONFIGS))
         if settled != header:
-            if header.discards != ledger.discards:
-                await self._copy.run(self._copy.file.discard_kept)
             await self._copy.write_header(settled, self._keyring_to_encrypt(), self._random)
             await self._copy.recount()
 
@@ -165,40 +176,62 @@ class CopyFollower(ServiceBase):
     async def _read_announced(self) -> None:
         copy, pending = self._copy, self._pending
         announced, roles, wanted = dict(pending.announced), dict(pending.announced_roles), set(pending.wanted)
+        recent, unnoticed = copy.lost_rows.list_news()
         changed = await self._announced_rows(announced, roles)
         # The feed tells the copy of each change of a row that it follows. But it names no rows of a large change.
         is_complete = self._comparison is None and not pending.scopes
-        known = await copy.run(copy.file.read_notes, wanted) if wanted and is_complete else {}
-        await self._read_rows(changed | (wanted - known.keys()) | (wanted & announced.keys()), changed)
+        unsure = wanted | (recent.keys() - changed)
+        notes = await copy.run(copy.file.read_notes, unsure) if unsure else {}
+        rows = changed | unnoticed | (wanted - notes.keys() if is_complete else wanted) | (wanted & announced.keys())
+        has_all = self._has_all(tables.CONFIGS)
+        rows |= {row for row, state in recent.items() if (notes[row].signed_at != state.stamp if row in notes else has_all)}
+        await self._read_rows(rows, changed, recent)
         for role in roles:
             async for _ in self._read_unknown(Scope(tables.ROLE_MEMBERS, role)):
                 pass
         pending.finish(announced, roles, wanted)
+        copy.lost_rows.forget(recent, unnoticed)
 
-    async def _set_announced_aside(self) -> None:
+    async def _mark_announced_stale(self) -> None:
         announced, roles = dict(self._pending.announced), dict(self._pending.announced_roles)
         if rows := await self._announced_rows(announced, roles):
-            await self._copy.run(set_rows_aside, self._copy.file, rows)
+            await self._copy.run(mark_rows_stale, self._copy.file, rows)
             await self._copy.recount()
         if announced or roles:
             self._pending.finish(announced, roles, ())
             self._pending.compare_all()
 
-    async def _read_rows(self, rows: Collection[RowId], announced: Collection[RowId] = ()) -> None:
-        copy = self._copy
+    async def _apply_ledger(self) -> None:
+        """Erase what was destroyed, withdrawn or discarded since the last step."""
+        copy, applied, decisions = self._copy, self._applied_decisions, self._node.rights.decisions
+        if applied != decisions:
+            new = decisions.withdrawals.items() - (applied.withdrawals.items() if applied is not None else ())
+            destroyed = set(filter(None, (parse_destruction_key(key) for key, _ in new)))
+            if destroyed or copy.counts.lost:
+                await copy.run(erase_rows, copy.file, destroyed, decisions)
+                await copy.recount()
+        self._applied_decisions = decisions
+
+    async def _read_rows(
+        self, rows: Collection[RowId], announced: Collection[RowId] = (), recent: Mapping[RowId, RowState] = MappingProxyType({})
+    ) -> None:
+        copy, keyring = self._copy, self._node.keyring
         for table, remaining in group_by_table(rows):
+            remaining.sort()
             while remaining:
-                accepts_older = copy.header is not None and copy.header.repairs != self._node.ledger.repairs
-                context = UpdateContext(RowSigner(self._node.rights), announced, accepts_older)
-                found = await self._executor(self._source.read_rows, table, remaining[:ROWS_PER_PAGE])
-                applied = await copy.run(apply_rows, copy.file, table, found, context)
-                del remaining[: len(found)]
+                decisions = self._node.rights.decisions
+                before = await copy.run(load_batch, copy.file, table, _with_bases(remaining[:ROWS_PER_PAGE]))
+                known = {row: with_recent(each, recent.get(row)) for row, each in before.items()}
+                read = await self._executor(self._source.read_rows, table, known)
+                after = {row: update_entry(row, known[row], each, decisions) for row, each in read.items()}
+                applied = await copy.run(apply_rows, copy.file, table, before, after)
+                remaining[:ROWS_PER_PAGE] = [row for row in remaining[:ROWS_PER_PAGE] if row not in read]
                 if applied.changed and announced:  # the copy's time must not be before a change that it has
                     self._stamp_due = float("-inf")
                 with self._pending.ignoring_changes():  # the caches have missed these changes too
                     self._feed.invalidate([each for row in applied.changed if row not in announced and (each := change_of(row))])
                 self._pending.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
-                if applied.has_retired_secret:
+                if keyring is not None and applied.key_ids - {keyring.current.id}:
                     self._pending.request_check()
                 await self._read_rows(applied.wanted)
         if rows:
@@ -209,7 +242,9 @@ class CopyFollower(ServiceBase):
         copy, after = self._copy, None
         while notes := await copy.run(copy.file.list_notes, *scope, after, ROWS_PER_PAGE):
             found = await self._executor(self._source.read_fingerprints, scope.table, [each.row for each in notes])
-            await self._read_rows([each.row for each in notes if not each.is_settled or found.get(each.row) != each.fingerprint])
+            await self._read_rows(
+                [each.row for each in notes if each.has_lost or each.is_stale or found.get(each.row) != each.fingerprint]
+            )
             if len(notes) < ROWS_PER_PAGE:
                 break
             after = notes[-1].row
@@ -239,7 +274,7 @@ class CopyFollower(ServiceBase):
 
     async def _check_all(self) -> AsyncIterator[None]:
         """Drop the rows that were changed outside ssod, and re-encrypt the others, so that a prune takes nothing from the copy."""
-        copy, damaged = self._copy, 0
+        copy, damaged, key_id = self._copy, 0, self._node.key_id if self._keyring_to_encrypt() else None
         for table in COPIED_TABLES:
             after = None
             if unknown := await copy.run(copy.file.delete_rows_without_note, table):
@@ -255,6 +290,7 @@ class CopyFollower(ServiceBase):
                     break
                 yield
         await copy.recount()
+        self._pending.end_check(key_id)
         if damaged:
             self._warn(f"{damaged} rows of the local copy {copy.file.path} were changed outside ssod, and are read again")
 

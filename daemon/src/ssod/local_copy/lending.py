@@ -50,4 +50,8 @@ class KeyringLender(ServiceBase):
             or node.health.server_removed_message
         ):
             raise NoKeyring(f"{node.state.server} lends no keyring", next_step="ask a standby")
+        if self._copy.is_database_lost and (problem := self._copy.problem()) is not None:
+            raise NoKeyring(
+                f"{node.state.server} lends no keyring without the database, because {problem}", next_step="bring the database back"
+            )
         return node.keyring_for_decryption()

@@ -50,6 +50,10 @@ class PendingWork:
         self.wanted: set[RowId] = set()
         self.scopes: set[Scope] = set()
         self.needs_check = True
+        # The secret under which the last complete check has left all rows.
+        self.checked_key_id: str | None = None
+        # Whether the copy has compared all rows since the database may have been replaced.
+        self.is_compared = False
         self._has_work = asyncio.Event()
         self._count = 0
         self._is_own = False
@@ -70,7 +74,11 @@ class PendingWork:
         self.scopes.update(scopes)
         self._has_work.set()
 
+    def mark_compared(self) -> None:
+        self.is_compared = True
+
     def compare_all(self) -> None:
+        self.is_compared = False
         self.add_scopes(*map(Scope, COPIED_TABLES))
 
     def request_check(self) -> None:
@@ -78,7 +86,10 @@ class PendingWork:
         self.needs_check = True
 
     def begin_check(self) -> None:
-        self.needs_check = False
+        self.needs_check, self.checked_key_id = False, None
+
+    def end_check(self, key_id: str | None) -> None:
+        self.checked_key_id = key_id
 
     def take_scope(self) -> Scope:
         """Rights come first."""
@@ -127,6 +138,7 @@ class PendingWork:
 
     def on_disconnected(self) -> None:
         """The next connection compares everything."""
+        self.is_compared = False
 
 
 def _row_of(table: SignedTable, change: Change) -> RowId | None:

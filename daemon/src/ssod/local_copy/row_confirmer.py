@@ -3,7 +3,6 @@
 import asyncio
 
 from ssod.core.rights import RowId
-from ssod.db.clock import as_utc, to_microseconds
 from ssod.db.location import is_database_on_this_host
 from ssod.db.signing.tables import CONFIGS
 from ssod.local_copy.copy import CopyFailed, LocalCopy
@@ -34,8 +33,8 @@ class RowConfirmer(ServiceBase):
         copy.follow([row])
         for _ in range(round(KEEP_TIMEOUT / KEEP_POLL_INTERVAL)):
             entry = (await copy.run(copy.file.load, CONFIGS, [row])).get(row)
-            columns = entry.row.columns if entry is not None and entry.row is not None else None
-            if columns is not None and (columns["version"], to_microseconds(as_utc(columns["updated_at"]))) == wanted:
+            mirror = entry.known.mirror if entry is not None else None
+            if mirror is not None and (mirror.record.version, mirror.updated_at) == wanted:
                 return None
             await asyncio.sleep(KEEP_POLL_INTERVAL)
         return copy.disk_problem or "its local copy does not have it yet"

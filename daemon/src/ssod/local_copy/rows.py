@@ -1,9 +1,9 @@
 """Reads, encodes and re-encrypts signed rows with their values, in the same way for the SSO database and for a copy."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 from sqlalchemy import ColumnElement, Connection, DateTime, LargeBinary, select, true
@@ -11,10 +11,11 @@ from sqlalchemy import ColumnElement, Connection, DateTime, LargeBinary, select,
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.crypto.signature import signature_place
+from ssod.core.newest import SignedRow
 from ssod.core.rights import RowId
 from ssod.db.bulk import encode_pairs, is_any_pair
 from ssod.db.clock import as_utc
-from ssod.db.entries import entries_from_rows, entries_query
+from ssod.db.entries import entries_from_rows, entries_query, take_batch
 from ssod.db.signing import tables
 from ssod.db.signing.tables import SIGNED_TABLES, SignedTable
 
@@ -25,9 +26,9 @@ COPIED_TABLES = (*RIGHTS_TABLES, *tables.LARGE_TABLES)
 RESTORED_TABLES = (tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.CONFIGS, tables.UNIT_GRANTS)
 
 
-class SignedRow(NamedTuple):
-    columns: dict[str, Any]
-    values: dict[str, bytes]
+def first_batch(sizes: Mapping[RowId, int]) -> list[RowId]:
+    """Like `take_batch`, but at least two rows, so that NAME.next is read together with NAME."""
+    return list(sizes)[: max(2, len(take_batch(sizes)))]
 
 
 def group_by_table(rows: Iterable[RowId]) -> list[tuple[SignedTable, list[RowId]]]:

@@ -1,39 +1,120 @@
 """Reads from the SSO database what a local copy needs. It locks nothing, and reads in parts of a limited size."""
 
 import hashlib
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
+import msgspec
 from sqlalchemy import Connection, func, select, tuple_
 
-from ssod.core.rights import RowId
+from ssod.core.newest import Found, Known, Record, RowState, SignedRow
+from ssod.core.rights import RowId, Verdict
 from ssod.db import schema as t
 from ssod.db.bulk import is_any_pair
-from ssod.db.database import Repository
-from ssod.db.entries import take_batch
+from ssod.db.database import FORCE_INDEX_SCAN_SQL, Repository
+from ssod.db.history import read_periods
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.signing import tables
+from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, SignedTable
-from ssod.local_copy.rows import SignedRow, has_any_key, read_signed_rows
+from ssod.local_copy.evidence import HISTORY_TABLES, find_evidence, read_deletions, read_records
+from ssod.local_copy.rows import first_batch, has_any_key, key_ids_of, read_signed_rows
+from ssod.schemas.applications import Flags
 
 # For more entries than this, ask for their sizes first.
 MAX_UNMEASURED_ENTRIES = 4
 
+_FINGERPRINT_COLUMNS = ("signature", "version", "notes", "disabled_at")
 
-class FoundRow(NamedTuple):
-    """`row` is not checked yet. `deleted_at` is the time of its last deletion in the history, or 0. `owner_created_at` is
-    `created_at` of an entry's application, which tells applications with the same name apart.
+
+class ReadRow(NamedTuple):
+    """`fingerprint` is None if the database has no row. `is_unchecked`: this server lacks the secret to check it. `is_forbidden`:
+    its application forbids caching.
     """
 
-    row: SignedRow | None
-    deleted_at: int = 0
-    owner_created_at: int | None = None
+    found: Found
+    fingerprint: bytes | None
+    is_unchecked: bool = False
+    is_forbidden: bool = False
 
 
 def fingerprint(columns: Columns) -> bytes:
     """It changes with each write of a row. Removing a field changes only the version, and `sso disable` may have no signature."""
-    parts = columns["signature"], columns.get("version"), columns.get("disabled_at") is None
+    parts = columns["signature"], columns.get("version"), columns.get("notes"), columns.get("disabled_at") is None
     return hashlib.sha256(repr(parts).encode()).digest()[:16]
+
+
+def check_row(signer: RowSigner, table: SignedTable, row: SignedRow) -> Verdict:
+    """Nobody can check a row under a pruned secret, ever."""
+    pruned = signer.state.host.pruned_key_ids
+    return Verdict("unsigned") if pruned and not key_ids_of(row).isdisjoint(pruned) else signer.inspect(table, *row)
+
+
+def is_valid_state(signer: RowSigner, table: SignedTable, row: RowId, state: RowState) -> bool:
+    """Whether a server has signed this row, at the time that the state says."""
+    if state.row is None:
+        return True
+    signature = check_row(signer, table, state.row).signature if table.row_id(state.row.columns) == row else None
+    return signature is not None and signature.signed_at == state.stamp
+
+
+def read_found(connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
+    """What the database has of these rows. Load `known` before the transaction reads, so that it has nothing from later."""
+    signer, generation = connection.signer, connection.signer.decisions.generation
+    stored = read_signed_rows(connection, table, known)
+    if table is tables.SERVERS:  # its `version` is that of ssod, which is not signed
+        stored = {row: each._replace(columns=each.columns | {"version": None}) for row, each in stored.items()}
+    owners = _read_owners(connection, table, {row: _application_of(table, row, stored.get(row)) for row in known})
+    records, deletions = {}, {}
+    if table in HISTORY_TABLES:
+        records = read_records(connection, table, [(row, each.columns["version"]) for row, each in stored.items()])
+        deletions = read_deletions(connection, table, [row for row in known if row not in stored])
+    applications = {row.key[0] for row in deletions if table.values is not None and row in owners}
+    periods = {name: read_periods(connection, name) for name in applications}
+    result = {}
+    for row in known:
+        (owner, is_cached), current, verdict = owners.get(row, (None, True)), None, Verdict()
+        if (each := stored.get(row)) is not None:
+            verdict = check_row(signer, table, each)
+            if verdict.signature is not None or each.columns.get("disabled_at") is not None:  # that counts without a signature
+                stamp, version = verdict.signature.signed_at if verdict.signature else 0, each.columns.get("version") or 0
+                at = max((at for at, action in records.get((row, version), ()) if action != "delete"), default=0)
+                current = RowState(stamp, max(stamp, generation), owner, Record(version, at), each)
+        elif (deletion := deletions.get(row)) is not None:
+            is_own = row.key[0] in periods and periods[row.key[0]].include(deletion.at)
+            current = RowState(deletion.at, max(deletion.at, generation), owner if is_own else None, deletion, None)
+        is_unchecked = current is None and verdict.cause == "unchecked"
+        is_forbidden = table is tables.MAPPINGS and not is_cached
+        result[row] = ReadRow(Found(current, owner=owner), each and fingerprint(each.columns), is_unchecked, is_forbidden)
+    if table in HISTORY_TABLES:
+        evidence = find_evidence(connection, table, known, {row: each.found for row, each in result.items()})
+        result |= {row: result[row]._replace(found=found) for row, found in evidence.items()}
+    return result
+
+
+def _application_of(table: SignedTable, row: RowId, stored: SignedRow | None) -> str | None:
+    if table is tables.UNIT_GRANTS:
+        return stored.columns["application"] if stored is not None else None
+    return row.key[0] if table in HISTORY_TABLES else None
+
+
+def _read_owners(connection: Connection, table: SignedTable, names: Mapping[RowId, str | None]) -> dict[RowId, tuple[int, bool]]:
+    """The identity of each row's application, and whether that allows caching."""
+    if not (wanted := set(names.values()) - {None}):
+        return {}
+    query = select(t.application.c.name, t.application.c.created_at, t.application.c.flags).where(t.application.c.name.in_(wanted))
+    found = {
+        name: (at or 0, table is not tables.MAPPINGS or caches_credentials(flags)) for name, at, flags in connection.execute(query)
+    }
+    return {row: found[name] for row, name in names.items() if name in found}
+
+
+def caches_credentials(flags: object) -> bool:
+    try:
+        return msgspec.convert(flags, Flags).credential_cache
+    except msgspec.ValidationError:  # no server has written this
+        return False
 
 
 class CopySource(Repository):
@@ -49,28 +130,22 @@ class CopySource(Repository):
             return [RowId(table.name, tuple(map(str, each))) for each in connection.execute(query)]
 
     def read_fingerprints(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, bytes]:
-        names = [name for name in table.column_names if name in {*table.key_columns, "signature", "version", "disabled_at"}]
-        if table is tables.SERVERS:  # its `version` is that of ssod, which is not signed
+        names = [name for name in table.column_names if name in {*table.key_columns, *_FINGERPRINT_COLUMNS}]
+        if table is tables.SERVERS:
             names.remove("version")
         with index_scan_transaction(self._database) as connection:
             query = select(*(table.table.c[name] for name in names)).where(has_any_key(connection, table, rows))
             found = [dict(zip(names, each, strict=True)) for each in connection.execute(query)]
         return {table.row_id(each): fingerprint(each) for each in found}
 
-    def read_rows(self, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, FoundRow]:
-        """Reads at least the first row, and all unless they are large."""
-        with index_scan_transaction(self._database) as connection:
-            if table.values is not None and len(rows) > MAX_UNMEASURED_ENTRIES:
-                rows = take_batch(_read_sizes(connection, table, rows))
-            found = read_signed_rows(connection, table, rows)
-            deletions = read_deletions(connection, table, [row for row in rows if row not in found])
-            owners = {}
-            if table.values is not None:
-                query = select(t.application.c.name, t.application.c.created_at)
-                owners = dict(connection.execute(query.where(t.application.c.name.in_({row.key[0] for row in rows}))).all())
-        if table is tables.SERVERS:
-            found = {row: each._replace(columns=each.columns | {"version": None}) for row, each in found.items()}
-        return {row: FoundRow(found.get(row), deletions.get(row, 0), owners.get(row.key[0])) for row in rows}
+    def read_rows(self, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
+        """Reads the first rows, and all unless they are large. A row, its application and its history are from one moment."""
+        with self._database.repeatable_read() as connection:
+            if connection.dialect.name == "postgresql":
+                connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
+            if table.values is not None and len(known) > MAX_UNMEASURED_ENTRIES:
+                known = {row: known[row] for row in first_batch(_read_sizes(connection, table, list(known)))}
+            return read_found(connection, table, known)
 
 
 def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, int]:
@@ -80,14 +155,3 @@ def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId
     found = connection.execute(query.where(is_any_pair(connection, first, second, [row.key for row in rows])))
     sizes = {(application, name): size for application, name, size in found}
     return {row: sizes.get((row.key[0], row.key[1]), 0) for row in rows}
-
-
-def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, int]:
-    """The history has no roles or servers, and finds a grant only by its application. The ledger has their deletions."""
-    if not rows or (table.values is None and table is not tables.APPLICATIONS):
-        return {}
-    history, by_pair = t.history.c, {(row.key[0], row.key[-1]): row for row in rows}
-    query = select(history.application, history.name, func.max(history.at + 0)).filter_by(kind=table.name, action="delete")
-    query = query.where(is_any_pair(connection, history.application, history.name, by_pair))
-    found = connection.execute(query.group_by(history.application, history.name))
-    return {by_pair[application, name]: at for application, name, at in found if (application, name) in by_pair}

@@ -1,174 +1,247 @@
-"""Writes rows from local copies into a restored SSO database, as new versions. It deletes nothing."""
+"""Compares the states from the local copies with a restored SSO database, and carries out the plan (core/write_back.py)."""
 
-import os
-from collections.abc import Collection, Mapping
-from datetime import datetime
-from functools import partial
-from typing import NamedTuple
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Self
 
-from msgspec.structs import replace
 from sqlalchemy import select
 
-from ssod.applications.ciphertexts import encrypt_fields
-from ssod.applications.definition_writer import insert_applications, replace_definitions
-from ssod.core.crypto.places import config_place
+from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.core.history import Author
-from ssod.core.rights import RowId, Verdict
+from ssod.core.newest import Known, RowState, advance, parse_destruction_key
+from ssod.core.rights import RowId
+from ssod.core.write_back import RowPlan, plan_application, plan_row
 from ssod.db import schema as t
-from ssod.db.applications import ApplicationCache, parse_application, read_applications, without_withdrawn_rights
+from ssod.db.applications import read_applications
 from ssod.db.changes import Change
-from ssod.db.config_notes import parse_notes
 from ssod.db.database import Repository
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, write_entries
 from ssod.db.grant_writer import add_grant, grant_from_row
 from ssod.db.history import HistoryWriter
 from ssod.db.pagination import index_scan_transaction
+from ssod.db.records import Application
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SignedTable
-from ssod.local_copy.rows import SignedRow, has_any_key, key_ids_of, read_signed_rows
-from ssod.local_copy.source import read_deletions
+from ssod.local_copy.evidence import HISTORY_TABLES, read_deletions
+from ssod.local_copy.rows import has_any_key, read_signed_rows
+from ssod.local_copy.source import is_valid_state, read_found
+from ssod.local_copy.write_back_applications import DefinitionChange, plan_definition, write_definition
+from ssod.local_copy.write_back_configs import destroy_again, write_configs
+from ssod.schemas.local_copy import NewerRows
 from ssod.unit_credentials.repository import find_conflicting_grants
 
-
-class Stored(NamedTuple):
-    """`changed_at` is the time of the row's valid signature, or of its deletion, or 0."""
-
-    exists: bool
-    changed_at: int
+_NOUNS = {"role_member": "role member", "application": "application", "config": "configuration", "unit_credential": "grant"}
 
 
-class CopiedRow(NamedTuple):
-    """`owner_created_at` is `created_at` of the row's application in the same copy."""
-
-    row: SignedRow
-    owner_created_at: int | None = None
+def _describe(row: RowId) -> str:
+    return f"{_NOUNS[row.table]} {'/'.join(row.key)}"
 
 
-def _read_stored(connection: SigningConnection, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Stored]:
-    connection.signer.skip_unseen()
-    stored = {}
-    for each in connection.execute(select(table.table).where(has_any_key(connection, table, rows))).mappings():
-        signature = connection.signer.inspect(table, each).signature
-        stored[table.row_id(each)] = Stored(True, signature.signed_at if signature is not None else 0)
-    deletions = read_deletions(connection, table, [row for row in rows if row not in stored])
-    return {row: stored.get(row, Stored(False, deletions.get(row, 0))) for row in rows}
+@dataclass
+class Outcome:
+    """`newer` rows become current, each with a remark. `older` ones only enter the history. `returning` are the applications as
+    they are afterwards, by name. The other fields are like those of NewerRows.
+    """
+
+    newer: dict[RowId, str] = field(default_factory=dict)
+    older: list[RowId] = field(default_factory=list)
+    skipped: dict[RowId, str] = field(default_factory=dict)
+    deleted: list[RowId] = field(default_factory=list)
+    returning: dict[str, Application] = field(default_factory=dict)
+    highest_rank: int = 0
+
+    @property
+    def written(self) -> list[RowId]:
+        return sorted({*self.newer, *self.older})
+
+    def corrected_by(self, done: Self) -> "Outcome":
+        """`done` is the result of writing what this dry run has found."""
+        return Outcome(done.newer, done.older, self.skipped | done.skipped, self.deleted, {}, self.highest_rank)
+
+    def add(self, other: Self) -> None:
+        self.newer |= other.newer
+        self.older += other.older
+        self.skipped |= other.skipped
+        self.deleted += other.deleted
+        self.returning |= other.returning
+        self.highest_rank = max(self.highest_rank, other.highest_rank)
+
+    def add_plan(self, row: RowId, plan: RowPlan, generation: int) -> None:
+        if plan.newer is not None:
+            self.newer[row] = ""
+        if plan.older:
+            self.older.append(row)
+        if plan.unfit:
+            self.skipped[row] = "its history has no room for a version that only a copy has: raise its limits, or discard it"
+        if plan.deletion is not None and plan.deletion.rank >= generation:
+            self.deleted.append(row)
+
+    def describe(self, destroyed: Mapping[RowId, Sequence[int]], silent_servers: list[str]) -> NewerRows:
+        return NewerRows(
+            rows=[_describe(row) + remark for row, remark in self.newer.items()],
+            older=list(map(_describe, self.older)),
+            skipped=[f"{_describe(row)}: {problem}" for row, problem in self.skipped.items()],
+            deleted=[_describe(row) for row in self.deleted],
+            destroyed=[f"version {number} of {_describe(row)}" for row, numbers in destroyed.items() for number in numbers],
+            silent_servers=silent_servers,
+        )
 
 
 class WriteBackRepository(Repository):
-    def read_stored(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Stored]:
+    def read_stamps(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, int]:
+        """The time of each row's signature, or of its deletion. 0 if it has neither, or if the signature does not fit."""
         with index_scan_transaction(self._database) as connection:
-            return _read_stored(connection, table, rows)
-
-    def judge(self, table: SignedTable, rows: Mapping[RowId, SignedRow]) -> dict[RowId, Verdict]:
-        """A value under a pruned secret may be forged, even if its row has a valid signature."""
-        signer, pruned = self._database.new_signer(), self._database.rights.host.pruned_key_ids
-        return {
-            row: signer.inspect(table, *each)
-            if table.row_id(each.columns) == row and key_ids_of(each).isdisjoint(pruned)
-            else Verdict("altered")
-            for row, each in rows.items()
-        }
+            stamps = {}
+            for each in connection.execute(select(table.table).where(has_any_key(connection, table, rows))).mappings():
+                signature = connection.signer.inspect(table, each).signature
+                stamps[table.row_id(each)] = signature.signed_at if signature is not None else 0
+            deletions = read_deletions(connection, table, [row for row in rows if row not in stamps and table in HISTORY_TABLES])
+        return dict.fromkeys(rows, 0) | {row: each.at for row, each in deletions.items()} | stamps
 
     def write(
-        self, table: SignedTable, rows: Mapping[RowId, CopiedRow], author: Author, now: datetime, *, dry_run: bool
-    ) -> dict[RowId, str | None]:
-        """Returns why each row was not written, or None if it was. Leaves out withdrawn rows, and those that somebody has
-        written meanwhile. A dry run cannot check entries against applications that it has not written.
+        self,
+        table: SignedTable,
+        offered: Mapping[RowId, Sequence[RowState]],
+        author: Author | None,
+        returning: Mapping[str, Application],
+    ) -> Outcome:
+        """Without `author`, this is a dry run, which takes the `returning` applications as written.
+        Offer one application at a time.
         """
-        verdicts = self.judge(table, {row: each.row for row, each in rows.items()})
-        with self._database.write_transaction() as connection:
-            connection.signer.accept_older()  # so that the history keeps the version that is replaced
-            stored, usable = _read_stored(connection, table, rows), {}
-            for row, each in rows.items():
-                verdict, columns = verdicts[row], each.row.columns
-                if verdict.signature is None or verdict.signature.signed_at <= stored[row].changed_at:
-                    continue
-                if not verdict.withdrawn:
-                    usable[row] = each
-                elif table is tables.APPLICATIONS and (rest := without_withdrawn_rights(columns, verdict.withdrawn)):
-                    usable[row] = CopiedRow(SignedRow(rest, {}))
-            if dry_run or not usable:
-                return dict.fromkeys(usable)
-            if table is tables.APPLICATIONS:
-                return _write_applications(connection, usable, author)
-            if table is tables.ROLE_MEMBERS:
-                return _write_members(connection, usable, author)
-            problems = _find_misfits(connection, table, usable)
-            fitting = {row: each.row for row, each in usable.items() if row not in problems}
-            if table is tables.CONFIGS:
-                _write_configs(connection, fitting, author, now)
-            else:
-                _write_grants(connection, fitting, author)
-            return dict.fromkeys(fitting) | problems
+        signer, cursor = self._database.new_signer(), DELETION_START_CURSOR
+        valid = {row: [each for each in states if is_valid_state(signer, table, row, each)] for row, states in offered.items()}
+        while True:
+            with self._database.write_transaction() if author else self._database.repeatable_read() as connection:
+                outcome, rest = _write(connection, table, valid, author, returning, cursor)
+            if rest is None:
+                break
+            cursor = rest
+        invalid = {
+            row: max(each.stamp for each in states if each not in valid[row])
+            for row, states in offered.items()
+            if len(valid[row]) < len(states)
+        }
+        for row, stored in self.read_stamps(table, invalid).items() if invalid else ():
+            if invalid[row] > max([stored, *(each.stamp for each in valid[row])]):
+                outcome.skipped[row] = "no server has it with a valid signature"
+        return outcome
+
+    def destroy_again(self, author: Author | None, rows: Collection[RowId] | None = None) -> dict[RowId, list[int]]:
+        """Destroy the versions that the restore has brought back, and return them. Without `author`, only find them."""
+        result, decisions = {}, self._database.rights.decisions
+        keys = [key for key, each in decisions.withdrawals.items() if each.at >= decisions.discarded_before]
+        for row in sorted(rows or set(filter(None, map(parse_destruction_key, keys)))):
+            with self._database.write_transaction() if author else self._database.repeatable_read() as connection:
+                if numbers := destroy_again(connection, row, author):
+                    result[row] = numbers
+        return result
 
 
-def _write_members(connection: SigningConnection, rows: Mapping[RowId, CopiedRow], author: Author) -> dict[RowId, str | None]:
-    changes = HistoryWriter(connection, author).rows
-    for role, principal in (row.key for row in rows):
-        changes.put(t.role_member, connection.signer.sign(tables.ROLE_MEMBERS, {"role": role, "principal": principal}))
-        changes.announce(Change("role", name=role))
-    changes.send(connection)
-    return dict.fromkeys(rows)
-
-
-def _write_applications(connection: SigningConnection, rows: Mapping[RowId, CopiedRow], author: Author) -> dict[RowId, str | None]:
-    stored = {each.name: each for each in read_applications(connection, [row.key[0] for row in rows])}
-    results: dict[RowId, str | None] = {}
-    new, replacements = [], []
-    for row, each in rows.items():
-        copied = parse_application(each.row.columns)
-        before, results[row] = stored.get(copied.name), None
-        if copied.deleting or (before is not None and before.deleting):
-            results[row] = "it was being deleted, or one of its fields was: write it again"
-        elif before is None:
-            new.append(copied)
-        elif (before.created_at, before.type) != (copied.created_at, copied.type):
-            results[row] = "the database has another application with this name: delete that one, and repeat this"
-        else:
-            names = {field.name for field in copied.fields}
-            removed = [replace(field, masked=True) for field in before.fields if field.name not in names]
-            replacements.append(copied._replace(fields=(*copied.fields, *removed)))
-    insert_applications(connection, new, author, keeps_identity=True)
-    replace_definitions(connection, replacements, author)
-    return results
-
-
-def _find_misfits(connection: SigningConnection, table: SignedTable, rows: Mapping[RowId, CopiedRow]) -> dict[RowId, str | None]:
-    names = {each.row.columns["application"] for each in rows.values()}
-    owners = {each.name: each.visible_to_callers for each in read_applications(connection, names)}
-    problems: dict[RowId, str | None] = {}
-    for row, (copied, owner_created_at) in rows.items():
-        owner = owners.get(copied.columns["application"])
-        if owner is None or owner.type != "config_store" or owner.created_at != (owner_created_at or 0):
-            problems[row] = "the database does not have its application"
-        elif unknown := {*copied.values, copied.columns.get("field")} - {None, *(field.name for field in owner.fields)}:
-            problems[row] = f"its application has no field {', '.join(sorted(map(str, unknown)))}"
+def _write(
+    connection: SigningConnection,
+    table: SignedTable,
+    offered: Mapping[RowId, Sequence[RowState]],
+    author: Author | None,
+    returning: Mapping[str, Application],
+    cursor: DeletionCursor,
+) -> tuple[Outcome, DeletionCursor | None]:
+    """Also returns where to continue, if the data that must move into the history needs another transaction."""
+    connection.signer.copy_rows({})
+    outcome, decisions = Outcome(), connection.signer.decisions
+    known = {row: Known(None, tuple(states)) for row, states in offered.items()}
+    for row, read in read_found(connection, table, known).items():
+        known[row] = advance(row, known[row], read.found, decisions)
+        if read.is_unchecked and known[row].lost:
+            outcome.skipped[row] = "the master lacks the secret to check the database's version"
+    known = {row: each for row, each in known.items() if each.lost and row not in outcome.skipped}
+    outcome.highest_rank = max((state.rank for each in known.values() for state in each.lost), default=0)
+    if table is tables.APPLICATIONS:
+        for row, each in known.items():
+            if (change := _plan_definition(connection, row, each, outcome)) is not None and author is not None:
+                return outcome, write_definition(connection, change, author, cursor)
+        return outcome, None
+    owners = _read_owners(connection, known, returning)
+    plans = {row: _plan_entry(row, each, owners, outcome) for row, each in known.items()}
     if table is tables.UNIT_GRANTS:
-        for grant in find_conflicting_grants(connection, [grant_from_row(each.row.columns) for each in rows.values()]):
-            problems[table.row_id(grant._asdict())] = "another application gives this credential to the unit: delete that grant"
-    return problems
+        plans = _without_unfit_grants(connection, plans, owners, outcome)
+    for row, plan in plans.items():
+        outcome.add_plan(row, plan, decisions.generation)
+    plans = {row: plan for row, plan in plans.items() if plan.steps}
+    if table is tables.CONFIGS:
+        for row, plan in plans.items():
+            if plan.newer and (unknown := sorted(plan.newer.fields - {each.name for each in owners[row.key[0]].fields})):
+                outcome.newer[row] = f" (its application has no field {', '.join(unknown)}, so only the history has that value)"
+    if author is not None and plans and table is tables.CONFIGS:
+        write_configs(connection, plans, {row: known[row].mirror for row in plans}, owners, author)
+    elif author is not None and plans:
+        _write_rights(connection, table, {row: plan.steps[-1] for row, plan in plans.items()}, author)
+    return outcome, None
 
 
-def _write_configs(connection: SigningConnection, rows: Mapping[RowId, SignedRow], author: Author, now: datetime) -> None:
-    signer, writes = connection.signer, []
-    assert signer.keyring is not None  # noqa: S101  it has checked the rows
-    for row, each in rows.items():
-        values = {field: value.decode() for (field, _), value in signer.decrypt_values(tables.CONFIGS, *each).items()}
-        writes.append(
-            EntryWrite(
-                application=row.key[0],
-                name=row.key[1],
-                envelopes=encrypt_fields(signer.keyring, partial(config_place, *row.key), values, os.urandom),
-                options=WriteOptions(notes=parse_notes(each.columns["notes"])),
-                context=WriteContext(key_id=signer.keyring.current.id, author=author, now=now),
-            )
-        )
-    write_entries(connection, "config", writes, ApplicationCache())
+def _plan_definition(connection: SigningConnection, row: RowId, known: Known, outcome: Outcome) -> DefinitionChange | None:
+    plan = plan_application(row, known, connection.signer.decisions)
+    if plan.unfit:
+        outcome.skipped[row] = "the database has another application with this name: delete that one, and repeat this"
+    outcome.add_plan(row, plan._replace(unfit=()), connection.signer.decisions.generation)
+    if plan.newer is None:
+        return None
+    change = plan_definition(connection, plan.newer)
+    if isinstance(change, str):
+        outcome.skipped[row] = change
+        del outcome.newer[row]
+        return None
+    outcome.newer[row], outcome.returning[row.key[0]] = change.remark, change.after
+    return change
 
 
-def _write_grants(connection: SigningConnection, rows: Mapping[RowId, SignedRow], author: Author) -> None:
-    history, stored = HistoryWriter(connection, author), read_signed_rows(connection, tables.UNIT_GRANTS, rows)
-    for row, each in rows.items():
-        add_grant(history, grant_from_row(each.columns), stored[row].columns if row in stored else None)
+def _read_owners(
+    connection: SigningConnection, known: Mapping[RowId, Known], returning: Mapping[str, Application]
+) -> dict[str, Application]:
+    rows = [state.row for each in known.values() for state in each.states if state.row is not None]
+    names = {each.columns["application"] for each in rows if "application" in each.columns}
+    stored = (each.visible_to_callers for each in read_applications(connection, names)) if names else ()
+    owners = {each.name: each for each in stored if each is not None} | dict(returning)
+    return {name: each for name, each in owners.items() if each.type == "config_store" and each.identity is not None}
+
+
+def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], outcome: Outcome) -> RowPlan:
+    if row.table == tables.ROLE_MEMBERS.name:
+        return plan_row(known)
+
+    def is_own(state: RowState) -> bool:
+        owner = owners.get(state.row.columns["application"] if state.row is not None else row.key[0])
+        return owner is not None and owner.identity == state.identity
+
+    if any(each.row is not None and not is_own(each) for each in known.lost):
+        outcome.skipped[row] = "the database does not have its application"
+    own = Known(known.mirror if known.mirror is not None and is_own(known.mirror) else None, tuple(filter(is_own, known.lost)))
+    return plan_row(own, owners[row.key[0]].history if own.lost and row.table == tables.CONFIGS.name else None)
+
+
+def _without_unfit_grants(
+    connection: SigningConnection, plans: Mapping[RowId, RowPlan], owners: Mapping[str, Application], outcome: Outcome
+) -> dict[RowId, RowPlan]:
+    grants = {row: grant_from_row(plan.newer.row.columns) for row, plan in plans.items() if plan.newer and plan.newer.row}
+    conflicting = find_conflicting_grants(connection, list(grants.values())) if grants else []
+    fitting = {}
+    for row, grant in grants.items():
+        if grant in conflicting:
+            outcome.skipped[row] = "another application gives this credential to the unit: delete that grant"
+        elif grant.field not in {each.name for each in owners[grant.application].fields}:
+            outcome.skipped[row] = f"its application has no field {grant.field}"
+        else:
+            fitting[row] = plans[row]
+    return fitting
+
+
+def _write_rights(connection: SigningConnection, table: SignedTable, states: Mapping[RowId, RowState], author: Author) -> None:
+    connection.signer.copy_rows({row: each.stamp for row, each in states.items()})
+    history, stored = HistoryWriter(connection, author), read_signed_rows(connection, table, states)
+    for row, state in states.items():
+        assert state.row is not None  # noqa: S101  for the type checker
+        if table is tables.UNIT_GRANTS:
+            add_grant(history, grant_from_row(state.row.columns), stored[row].columns if row in stored else None)
+        else:
+            history.rows.put(t.role_member, connection.signer.sign(table, state.row.columns))
+            history.rows.announce(Change("role", name=row.key[0]))
     history.rows.send(connection)

@@ -85,19 +85,14 @@ class CredentialService(ServiceBase):
             return sealed
 
         async def load() -> EncryptedMapping:
-            recall = self._copy.before_database_read(rows)
-
-            def read() -> EncryptedMapping:
-                recall()
-                return find(self._repository)
-
-            sealed = await self._executor(read)
+            sealed = await self._executor(find, self._repository)
             self._copy.follow(rows)
             return sealed
 
         if rows:
-            load_copy = partial(self._copy.read, rows, lambda copy: find(MappingRepository(copy)))
-            sealed, cached_at = await self._cache.get_or_load((application.name, tuple(sorted(principals))), load, load_copy)
+            load_copy = partial(self._copy.read, rows, lambda copy: find(MappingRepository(copy)), application.identity)
+            key = application.name, tuple(sorted(principals)), application.identity
+            sealed, cached_at = await self._cache.get_or_load(key, load, load_copy)
         else:
             sealed, cached_at = await load(), None
         if application.deleting:

@@ -159,6 +159,7 @@ class MappingRepository(Repository):
         )
         query = _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
         for row, sealed in _sealed_mappings_from_rows(self._database.fetch_all(query), application, principals).values():
+            signer.recall(None, MAPPINGS, {MAPPINGS.row_id(row): row})
             signer.require(MAPPINGS, row, sealed.envelopes)
             return sealed
         return None

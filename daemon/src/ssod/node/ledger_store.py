@@ -62,6 +62,7 @@ class LedgerStore:
         # Whoever edits the database can change the environment's id and change it back. That is no repair.
         if ledger.environment == self._node.ledger.environment and ledger.repairs > self._node.ledger.repairs:
             self._node.rights.forget_seen()
+        self._node.rights.set_generation(ledger.repairs, ledger.discards)
         self._node.rights.withdraw(ledger.environment, ledger.withdrawals)
         self._node.view.set_ledger(ledger)
         self._node.rights.note_secrets_changed()  # a prune may have been cancelled

@@ -49,7 +49,7 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
                 f"there is no engine at {request.path[0]!r}", next_step="use secret, kv/APPLICATION or transit/APPLICATION"
             )
         try:
-            application = await self._policy.load_application(name)
+            application = await self._policy.load_served_application(name)
         except ApplicationNotFound as absent:
             raise Forbidden(absent.detail, next_step=absent.next_step) from None
         self._authorizer.authorize(

@@ -119,7 +119,7 @@ class OpenBaoTransitRoutes(ServiceBase, OpenBaoRoutes):
         """As in OpenBao, a batch has status 200 even if its values are refused."""
         name, context = _parse_transit_key_name(request)
         body, ignored = _decode_transit_rewrap_body(request.body)
-        application = await self._policy.load_application(name)
+        application = await self._policy.load_served_application(name)
         self._authorizer.authorize(request.call, "encrypt", application, audit="never")
         await self._encryption.keyring_for_encryption()  # decrypt nothing while this server cannot encrypt
 

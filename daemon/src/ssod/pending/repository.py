@@ -15,9 +15,12 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.core.field_dates import Dates, FieldDate, require_values_for_dates
 from ssod.core.history import Author
+from ssod.core.newest import newer_row_error
 from ssod.core.pending import PENDING_SUFFIX, Claim, Claimant, Pending, require_claim, require_same_base
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
+from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc, to_microseconds
 from ssod.db.config_notes import note_columns, parse_notes
 from ssod.db.database import Repository
@@ -73,7 +76,13 @@ class _Pair(NamedTuple):
 
 
 def _read_both(connection: SigningConnection, key: ConfigKey) -> tuple[StoredEntry | None, StoredEntry | None]:
+    """Raises RowNotTrusted if the database has lost a newer version of either, because the target may have that."""
     entries = read_entries(connection, "config", key.application, [key.name, key.of_pending.name])
+    stored = {
+        RowId(CONFIGS.name, tuple(each)): entries[each.name].row if each.name in entries else None for each in (key, key.of_pending)
+    }
+    for row in connection.signer.recall(connection, CONFIGS, stored):
+        raise newer_row_error(row)
     return entries.get(key.name), entries.get(key.of_pending.name)
 
 
@@ -173,6 +182,7 @@ class PendingRepository(Repository):
             if not dry_run:
                 columns = note_columns(replace(notes, pending=pending), staged.row["noted_version"])
                 connection.execute(update(t.config).filter_by(**key.of_pending._asdict()).values(columns))
+                announce_changes(connection, Change("config", *key.of_pending))
             return StoredPending(key, staged.version, pending)
 
     def activate(
@@ -196,7 +206,8 @@ class PendingRepository(Repository):
                 return current.version, sorted(values)
             # A duration counts from the activation.
             dates = {field: FieldDate(lifetime=each.lifetime) if each.lifetime else each for field, each in notes.dates.items()}
-            options = WriteOptions(if_version=current.version, merge=True, dates=dates, changes_target=True)
+            activated = to_microseconds(as_utc(staged.row["updated_at"]))
+            options = WriteOptions(if_version=current.version, merge=True, dates=dates, activated=activated)
             version = _write(connection, keyring, key, values, options, context).version
             _delete(connection, key, context.author)
             return version, sorted(values)

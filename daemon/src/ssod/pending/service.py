@@ -139,6 +139,6 @@ class PendingService(ServiceBase):
         named = [
             _pending_answer(each)
             for each in forgotten
-            if self._authorizer.has_right(caller, "list configuration", self._policy.cached_application(each.key.application))
+            if self._authorizer.has_right(caller, "list configuration", self._policy.stored_application(each.key.application))
         ]
         return ForgottenChanges(count=len(forgotten), values=named)

@@ -42,6 +42,7 @@ class RightsMonitor(ServiceBase):
         self._news, self._announced = asyncio.Event(), asyncio.Event()
         self._reported: dict[RowId, Cause] = {}
         self._applied_withdrawals = self._rights.withdrawals
+        self._applied_generation = self._rights.decisions.generation
         self._applied_key_ids: frozenset[bytes] = frozenset()
         self._changes: set[Change] = set()
         self._cursors: dict[str, Key | None] = {}
@@ -67,9 +68,13 @@ class RightsMonitor(ServiceBase):
         new = dict(withdrawals.items() - applied.items()) if withdrawals is not applied else {}
         has_new_keys = not key_ids <= self._applied_key_ids
         self._applied_withdrawals, self._applied_key_ids = withdrawals, key_ids
+        applied_generation, self._applied_generation = self._applied_generation, self._rights.decisions.generation
+        is_decided = applied_generation != self._applied_generation
+        if is_decided and self._feed.is_connected:
+            self._feed.mark_connected()  # any value may be served differently now, and nobody has announced that
         if new:
             await self._ledger_sync.publish_withdrawals()
-        if not self._rights.is_checked or not (new or has_new_keys):
+        if not self._rights.is_checked or not (new or has_new_keys or is_decided):
             return
         # Somebody may have put a row back before the withdrawal arrived here.
         parts = [right.split("/") for right in new]
@@ -78,10 +83,13 @@ class RightsMonitor(ServiceBase):
         )
         try:
             if not await self._policy.reload_from_copy():
-                await self._policy.reload(None if has_new_keys else {each[1] for each in parts if each[0] == "application"})
+                names = {each[1] for each in parts if each[0] == "application"}
+                await self._policy.reload(None if has_new_keys or is_decided else names)
+                if is_decided:
+                    self._feed.wake()
         except Exception as error:
             # Whoever writes to the database can make this read fail, and must not keep a right in that way.
-            self._policy.drop_withdrawn(right for right, each in new.items() if each.is_active)
+            self._policy.apply_withdrawals(new)
             if not isinstance(error, DatabaseUnavailable):
                 raise
         if has_new_keys:

@@ -18,13 +18,13 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from ssod.common.ports import Call, MasterNoticeResult
+from ssod.common.ports import Call, MasterNoticeResult, PeerFailed, PeerTooOld
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
 from ssod.core.ha.lost_changes import HINT_REPAIR_DATABASE
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Environment, MasterKeyRecord, NextKey
+from ssod.db.records import Environment, MasterKeyRecord, NextKey, ServerRecord
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.keyring_store import with_database_current_key
@@ -106,7 +106,7 @@ class RotationService(ServiceBase):
     ) -> None:
         super().__init__(context)
         self._keyring_store = context.ha.keyring_store
-        self._notifier = context.ha.notifier
+        self._notifier, self._peers, self._copy = context.ha.notifier, context.ha.peers, context.copy
         self._environment = environment
         self._repository = repository
         self._counter = counter
@@ -256,7 +256,21 @@ class RotationService(ServiceBase):
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
                 return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
+        servers = list(self._node.view.enrolled.values())
+        for server, is_waiting in zip(servers, await asyncio.gather(*map(self._has_rows_to_re_encrypt, servers)), strict=True):
+            if is_waiting:
+                return f"{server.name} has not confirmed that it has re-encrypted the rows that only its local copy has: try again"
         return None
+
+    async def _has_rows_to_re_encrypt(self, server: ServerRecord) -> bool:
+        if server.name == self._node.state.server:
+            return self._copy.has_rows_to_re_encrypt
+        try:
+            return (
+                await self._peers.read_copied_states(server, "config", [], PEER_KEY_QUERY_TIMEOUT_SECONDS)
+            ).has_rows_to_re_encrypt
+        except PeerFailed as error:
+            return not isinstance(error, PeerTooOld)
 
     async def re_encrypt(self, call: Call, after: ValuePlace | OldVersionKey | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt one batch of values or old versions. Raises NotMaster, StaleEpoch, VersionConflict."""

@@ -99,6 +99,7 @@ class Config(ApiAnswer, frozen=True, kw_only=True):
     masked: list[str]
     cached_at: Time | None = None
     expires: dict[str, Time] = {}
+    rank: Annotated[list[int], msgspec.Meta(min_length=2, max_length=2)] | None = None
 
 
 class Changes(ApiAnswer, frozen=True, kw_only=True):

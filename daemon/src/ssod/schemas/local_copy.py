@@ -27,16 +27,23 @@ def describe_copy_warnings(copy: LocalCopy) -> list[str]:
     return warnings
 
 
-# `rows` are newer in a copy than in the database, and `skipped` ones cannot be written back. `deleted` ones were deleted after
-# the state that the database has. `silent_servers` may have more.
+# `rows` are newer in a copy than in the database. Of `older` ones, a copy has a version that belongs into the history. `skipped`
+# ones cannot be written back. `deleted` and `destroyed` ones were removed after the state that the database has.
+# `silent_servers` may have more.
 class NewerRows(ApiAnswer, frozen=True, kw_only=True):
     rows: list[str] = []
     skipped: list[str] = []
     deleted: list[str] = []
     silent_servers: list[str] = []
+    older: list[str] = []
+    destroyed: list[str] = []
+
+    @property
+    def needs_decision(self) -> bool:
+        return bool(self.rows or self.older or self.skipped or self.deleted or self.destroyed)
 
 
-# The times are microseconds since 1970, or 0.
+# The times are microseconds since 1970, or 0. A row with lost states is listed twice, because its times may be the database's.
 class CopiedKey(ApiAnswer, frozen=True, kw_only=True):
     key: list[str]
     signed_at: int
@@ -48,5 +55,22 @@ class CopiedKeys(ApiAnswer, frozen=True, kw_only=True):
     last: list[str] | None
 
 
+# core/newest.py describes the fields.
+class CopiedState(ApiAnswer, frozen=True, kw_only=True):
+    stamp: int
+    rank: int
+    identity: int | None
+    version: int
+    at: int
+    row: Bytes | None
+    is_lost: bool
+
+
+class CopiedStates(ApiAnswer, frozen=True, kw_only=True):
+    states: list[list[CopiedState]]
+    has_rows_to_re_encrypt: bool
+
+
+# For release 0.3.0: the newest state of each row.
 class CopiedRows(ApiAnswer, frozen=True, kw_only=True):
     rows: list[Bytes | None]

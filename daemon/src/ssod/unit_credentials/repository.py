@@ -43,10 +43,10 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
         )
 
 
-def find_conflicting_grants(connection: Connection, grants: Sequence[UnitCredential]) -> list[UnitCredential]:
-    """Those that `_reject_conflicting_grant` would refuse."""
+def find_conflicting_grants(connection: SigningConnection, grants: Sequence[UnitCredential]) -> list[UnitCredential]:
+    """Those that `_reject_conflicting_grant` would refuse, because of a grant that still counts."""
     query = select(t.unit_credential).where(t.unit_credential.c.credential.in_({each.credential for each in grants}))
-    stored = connection.execute(query).all()
+    stored = valid_grants(connection, connection.execute(query).all())
     return [
         each
         for each in grants

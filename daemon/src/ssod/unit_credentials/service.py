@@ -3,6 +3,7 @@ name.
 """
 
 import re
+from datetime import datetime
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.applications.config_reader import ConfigReader
@@ -13,13 +14,17 @@ from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId
 from ssod.core.units import SYSTEMD_UNIT_PATTERN, unit_template_name
 from ssod.db.applications import require_config_store, require_declared_fields
-from ssod.db.records import UnitCredential
+from ssod.db.changes import Change
+from ssod.db.records import Application, UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 MAX_GRANT_CACHE_ENTRIES = 2000
 ESTIMATED_CACHED_GRANT_BYTES = 1000
+
+# A grant, and the identity of its application.
+_CachedGrant = tuple[UnitCredential, int | None]
 
 UNIT_CREDENTIAL_NAME_PATTERN = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
 
@@ -47,7 +52,7 @@ class UnitCredentialService(ServiceBase):
         self._repository = repository
         self._copy = context.copy
         self._configurations = configurations
-        self._cache: Cache[UnitCredential] = Cache(
+        self._cache: Cache[_CachedGrant] = Cache(
             "unit-credential",
             context.feed,
             context.node.clock,
@@ -98,7 +103,7 @@ class UnitCredentialService(ServiceBase):
         Raises Forbidden if there is no grant, and the errors of ConfigReader.reveal_field.
         """
         try:
-            grant = await self._find_grant(unit, credential)
+            grant, application = await self._find_grant(unit, credential)
         except UnitCredentialNotFound as error:
             raise Forbidden(
                 error.detail,
@@ -107,17 +112,28 @@ class UnitCredentialService(ServiceBase):
                 subject=credential,
             ) from None
         permit = self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit="later")
-        return await self._configurations.reveal_field(permit, "load unit credential", grant.application, grant.config, grant.field)
+        return await self._configurations.reveal_field(permit, "load unit credential", application, grant.config, grant.field)
 
-    async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
-        """Return the grant for this credential. If the database is lost, use the cache or the local copy."""
+    async def _find_grant(self, unit: str, credential: str) -> tuple[UnitCredential, Application]:
+        """Return the grant for this credential, and its application. If the database is lost, use the cache or the local copy."""
         template = unit_template_name(unit)
         units = [unit, template] if template else [unit]
-        key = ("", tuple(f"{each}/{credential}" for each in units))
+        key = ("", tuple(f"{each}/{credential}" for each in units), None)
         rows = [RowId("unit_credential", (each, credential)) for each in units]
-        grant, _ = await self._cache.get_or_load(
-            key,
-            lambda: self._executor(self._repository.find, units, credential),
-            lambda: self._copy.read(rows, lambda copy: UnitCredentialRepository(copy).find(units, credential)),
-        )
-        return grant
+
+        async def load() -> _CachedGrant:
+            grant = await self._executor(self._repository.find, units, credential)
+            return grant, (await self._policy.load_application(grant.application)).identity
+
+        async def load_copy() -> tuple[_CachedGrant, datetime]:
+            grant, as_of = await self._copy.read(rows, lambda copy: UnitCredentialRepository(copy).find(units, credential))
+            identity = (await self._policy.load_application(grant.application)).identity
+            await self._copy.read([RowId("unit_credential", (grant.unit, credential))], lambda _: None, identity)
+            return (grant, identity), as_of
+
+        while True:
+            (grant, identity), _ = await self._cache.get_or_load(key, load, load_copy)
+            application = await self._policy.load_application(grant.application)
+            if application.identity == identity:
+                return grant, application
+            self._cache.invalidate(Change("unit-credential", "", grant.name))  # it is of an earlier application with this name

@@ -10,7 +10,7 @@ from ssod.cli.common.options import AsJson, DryRun
 from ssod.cli.common.output import echo, print_indented_json
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
-from ssod.core.local_copy import NewerRowsChoice
+from ssod.core.newest import NewerRowsChoice
 from ssod.schemas.local_copy import NewerRows
 from ssod.schemas.repair import Repaired
 
@@ -18,12 +18,13 @@ from ssod.schemas.repair import Repaired
 def repair(
     context: typer.Context,
     newer_rows: Annotated[
-        NewerRowsChoice,
+        NewerRowsChoice | None,
         typer.Option(
             "--newer-rows",
-            help="What to do with the configurations and rights that the servers' local copies have and the database lacks.",
+            help="Decide about the configurations and rights that the servers' local copies have and the database lacks. With keep"
+            " or discard, programs get the database's older values.",
         ),
-    ] = "keep",
+    ] = None,
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
@@ -31,7 +32,7 @@ def repair(
     the master. If the database has lost a change of master too, this server becomes the master.
     """
     client, path = get_session(context).client, api_path("master", "repair")
-    body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows != "keep" else {})}  # an older ssod knows no choice
+    body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows else {})}  # an older ssod knows no choice
     step = ChangeStep("the SSO database was repaired", "ssoctl status")
     response = client.post_read_only(path, body, Repaired) if dry_run else client.send_change("POST", path, body, Repaired, step)
     result = response.document
@@ -51,26 +52,33 @@ def repair(
         )
 
 
-def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice, *, dry_run: bool) -> None:
-    done = {"keep": "a local copy has a newer", "restore": "wrote back the newer", "discard": "discarded the newer"}
-    planned = done | {"restore": "would write back the newer", "discard": "would discard the newer"}
+def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_run: bool) -> None:
+    done = {"restore": "wrote back", "discard": "discarded"}
+    verb = ({"restore": "would write back", "discard": "would discard"} if dry_run else done).get(choice or "keep")
     for each in newer.rows:
-        echo(f"{(planned if dry_run else done)[choice]} {each}")
+        echo(f"{verb} the newer {each}" if verb else f"a local copy has a newer {each}")
+    for each in newer.older:
+        echo(f"{verb or 'a local copy has'} a version for the history of {each}")
     for each in newer.skipped:
-        echo(f"NOT written back: {each}")
+        echo(f"{verb} {each.partition(': ')[0]}" if choice == "discard" else f"NOT written back: {each}")
     for each in newer.deleted:
         echo(f"the database has the {each}, which was deleted later: delete it again if it must go")
+    for each in newer.destroyed:
+        again = "would destroy" if dry_run else "destroyed"
+        echo(f"{again} {each} again" if choice == "restore" else f"the database has {each}, which was destroyed later")
     if newer.silent_servers:
         also = f", which {'would be' if dry_run else 'are'} discarded too" if choice == "discard" else ""
         echo(f"the local copies of {', '.join(newer.silent_servers)} could not be read, and may have newer rows{also}")
-    if newer.rows and choice == "keep":
+    if choice is None and (newer.needs_decision or newer.silent_servers):
+        echo("programs go on getting the newer rows until you decide")
+    if (choice is None and (newer.needs_decision or newer.silent_servers)) or (choice == "keep" and (newer.rows or newer.older)):
         echo("next: run this with --newer-rows restore, or with --newer-rows discard if you went back on purpose")
 
 
 def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
         echo(f"{'would write' if dry_run else 'wrote'} back {each}")
-    if not result.changed and not result.lost and not (result.newer and result.newer.rows):
+    if not result.changed and not result.lost and not (result.newer and result.newer.needs_decision):
         echo("the servers cannot tell whether the SSO database has lost values, mappings or new rights")
         echo("it has every rotation, revocation and withdrawal that the servers remember: unchanged")
     elif result.changed and not dry_run:

@@ -1,12 +1,13 @@
 """Signs and checks the rows of one transaction. Never sign a row that was read from the database without checking it first."""
 
 import os
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any
 
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
 from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
+from ssod.core.newest import Known, Record, RowState, SignedRow, choose, find_newer
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
     Cause,
@@ -14,6 +15,7 @@ from ssod.core.rights import (
     Signature,
     Verdict,
     Withdrawal,
+    identity_right,
     judge_age,
     rejected_row_error,
     row_right,
@@ -21,6 +23,9 @@ from ssod.core.rights import (
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts, SignedTable
 from ssod.errors import Rejected, SsodError
+
+if TYPE_CHECKING:
+    from ssod.db.signing.connection import SigningConnection
 
 _TRUSTED = Verdict()
 _NO_VALUES: Envelopes = {}
@@ -40,7 +45,11 @@ class RowSigner:
         self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
         self._only_if_seen = False
-        self._accepts_older = False
+        self._newer: dict[RowId, RowState] = {}
+        self._copied_stamps: dict[RowId, int] | None = None
+        self._to_remember: dict[RowId, RowState] = {}
+        self.decisions = state.decisions
+        self.lost_rows = state.lost_rows
         self._own_keyring: Keyring | None = None
         self.is_checked = state.is_checked
 
@@ -52,9 +61,15 @@ class RowSigner:
         """Call this before work on many rows, so that they do not displace the rows that programs use from the server's memory."""
         self._only_if_seen = True
 
-    def accept_older(self) -> None:
-        """Call this if an administrator has said that the database went back. Its rows then count, despite newer ones."""
-        self._accepts_older = True
+    def copy_rows(self, stamps: Mapping[RowId, int]) -> None:
+        """From now on, this transaction writes back what the database has lost. These rows keep their stamps, older rows count
+        despite newer ones, and nothing is withdrawn.
+        """
+        self._copied_stamps = dict(stamps)
+
+    @property
+    def is_copying(self) -> bool:
+        return self._copied_stamps is not None
 
     @property
     def keyring(self) -> Keyring | None:
@@ -89,8 +104,46 @@ class RowSigner:
         # Values may be missing, because removing a field deletes them without signing each row again.
         if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
             return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
-        newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence and not self._accepts_older else 0
-        return judge_age(signature, table.rights_of(row), self._withdrawals.get(keyring.environment, {}), newest)
+        newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
+        if (newer := self._newer.get(row_id)) is not None and newer.rank >= self.decisions.generation:
+            newest = max(newest, newer.stamp)
+        withdrawals = self._withdrawals.get(keyring.environment, {})
+        return judge_age(signature, table.rights_of(row), withdrawals, 0 if self.is_copying else newest)
+
+    def read_stamp(self, table: SignedTable, row: Columns | None) -> int:
+        """The time of a row's signature, or 0. This does not check that the signature fits the row."""
+        if row is None or self.keyring is None or row["signature"] is None:
+            return 0
+        signature = self._open(self.keyring, table.row_id(row), row["signature"])
+        return signature.signed_at if signature is not None else 0
+
+    def recall(
+        self,
+        connection: "SigningConnection | None",
+        table: SignedTable,
+        stored: Mapping[RowId, Columns | None],
+        *,
+        is_whole_table: bool = False,
+    ) -> dict[RowId, RowState]:
+        """Call this before you change rows. It returns the newer states that the database has lost (`find_newer`). From now on,
+        such a stored row is outdated until somebody decides, and its replacement is newer than the lost state too.
+        """
+        if self.is_copying:
+            return {}
+        stamps = {row: self.read_stamp(table, each) for row, each in stored.items()}
+        found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
+        newer = {row: state for row, known in found.items() if (state := self._find_newer(table, known)) is not None}
+        self._newer |= newer
+        return newer
+
+    def _find_newer(self, table: SignedTable, known: Known) -> RowState | None:
+        identity = known.owner if table.values is not None else None
+        served = choose(known, self.decisions.generation, identity)
+        return find_newer(known, self.decisions.generation, identity) if served is known.mirror or served is None else served
+
+    def is_served(self, state: RowState | None) -> bool:
+        """Whether readers get this result of `recall` instead of the database's row."""
+        return state is not None and state.rank >= self.decisions.generation
 
     def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
         try:
@@ -131,11 +184,15 @@ class RowSigner:
             raise self.state.missing_secret_error()
         return cause
 
-    def require(self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS) -> None:
-        """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
-        cause, row_id = self.check(table, row, values, known).cause, table.row_id(row)
+    def require(
+        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
+    ) -> Signature | None:
+        """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted.
+        Returns None if the server does not check rights.
+        """
+        (cause, signature, _), row_id = self.check(table, row, values, known), table.row_id(row)
         if cause is None:
-            return
+            return signature
         if (keyring := self.keyring) is not None and table.values is not None:
             for field, envelope in values.items():
                 keyring.decrypt(table.values.place(row_id.key[0], row_id.key[1], field), envelope)
@@ -164,10 +221,13 @@ class RowSigner:
         replaced_at = self._replace(table, old, rights) if old is not None else 0
         if keyring is None or not (self.can_sign or rights or table.rights is None):  # `sso disable` needs no signature
             return {**row, "signature": None}
-        # A signature must be newer than all that it replaces, even if a clock has gone back.
-        signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))
-        renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
-        self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
+        if self._copied_stamps is not None and row_id in self._copied_stamps:
+            signed_at = self._copied_stamps[row_id]
+        else:
+            # A signature must be newer than all that it replaces, even if a clock has gone back.
+            signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))
+            renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
+            self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
         signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values, known))
         self._written[row_id] = signature
         return {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
@@ -189,18 +249,33 @@ class RowSigner:
         self._written[table.row_id(old)] = Signature(self._replace(table, old, None) + 1, b"")
 
     def _replace(self, table: SignedTable, old: Columns, kept: frozenset[str] | None) -> int:
-        """Withdraw the rights of `old` that are not `kept`. None means that the row is deleted. Returns its time of signing."""
-        verdict, row_id = self.inspect(table, old), table.row_id(old)
-        if verdict.signature is not None and verdict.signature.signed_at >= self._newest_known(row_id, ()):
-            signed_at, rights = verdict.signature.signed_at, table.rights_of(old)
+        """Withdraw the rights that are not `kept`: those of `old`, and those of a newer row that the database has lost. None means
+        that the row is deleted. Returns the time that a new signature must exceed.
+        """
+        signature, row_id = self.inspect(table, old).signature, table.row_id(old)
+        newer, seen = self._newer.get(row_id), self.state.seen(row_id)
+        signed_at = signature.signed_at if signature is not None else self._now()
+        if table.rights is None or self.is_copying:
+            return max(signed_at, self._newest_known(row_id, ()))
+        if signature is not None and (seen is None or seen.signed_at <= max(signed_at, newer.stamp if newer else 0)):
+            rights = table.rights_of(old) | (table.rights_of(newer.row.columns) if newer and newer.row else frozenset())
             lost = rights & {row_right(row_id)} if kept is None else rights - kept
         else:
             # Somebody may hide the real row now, to put it back later. So withdraw all earlier versions.
-            signed_at, has_been_signed = self._now(), self.is_checked or old["signature"] is not None
-            lost = frozenset({row_right(row_id)} if table.rights is not None and has_been_signed else ())
-        signed_at = max(signed_at, self._newest_known(row_id, lost))
-        self._new_withdrawals |= dict.fromkeys(lost, Withdrawal(signed_at, True))
-        return signed_at
+            lost = frozenset({row_right(row_id)} if self.is_checked or old["signature"] is not None else ())
+        if kept is None and signature is not None and row_id.table == "application":
+            lost |= {identity_right(row_id, old["created_at"] or 0)}
+        return self.withdraw(lost, max(signed_at, self._newest_known(row_id, ())))
+
+    def withdraw(self, rights: Iterable[str], newest: int = 0) -> int:
+        """Withdraw these rights from all rows that were signed until now, or until `newest`. Returns that time. Such a row may be
+        in a dump that this server has never seen.
+        """
+        if rights := list(rights):
+            host_time = int(self.state.host.utc_now().timestamp() * 1_000_000)
+            newest = max(newest, self._now(), host_time, *(self._withdrawal(right).at for right in rights))
+            self._new_withdrawals |= dict.fromkeys(rights, Withdrawal(newest, True))
+        return newest
 
     def was_deleted(self, row: RowId) -> bool:
         """Whether the ledger knows of an earlier row with this key."""
@@ -211,14 +286,21 @@ class RowSigner:
 
     def _newest_known(self, row: RowId, rights: Iterable[str]) -> int:
         seen = self.state.seen(row)
-        return max([seen.signed_at if seen is not None else 0, *(self._withdrawal(right).at for right in rights)])
+        lost = self._newer[row].stamp if row in self._newer else 0
+        return max([seen.signed_at if seen is not None else 0, lost, *(self._withdrawal(right).at for right in rights)])
 
     def use_database_clock(self, seconds: float) -> None:
-        """The clocks of the servers may differ. A false time gains nothing, because a withdrawal has the time of the row itself."""
+        """The clocks of the servers may differ. A false time gains nothing, because a withdrawal is never before the row itself."""
         self._database_time = seconds
 
     def _now(self) -> int:
         return int((self._database_time or self.state.host.utc_now().timestamp()) * 1_000_000)
+
+    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record) -> None:
+        """Give a row that this transaction has signed to the local copy, after the commit."""
+        if row_id in self._written and not self._only_if_seen:
+            stamp = self._written[row_id].signed_at
+            self._to_remember[row_id] = RowState(stamp, max(stamp, self.decisions.generation), identity, record, row)
 
     def commit(self) -> None:
         """Call this after the transaction has succeeded."""
@@ -226,6 +308,8 @@ class RowSigner:
             for row, signature in self._written.items():
                 self.state.remember(row, signature, self.state.sequence, only_if_seen=self._only_if_seen)
             self.state.clear_rejections(self._written)
+        for row, state in self._to_remember.items():
+            self.lost_rows.remember(row, state)
         if self._new_withdrawals:
             self.state.withdraw(self.state.host.environment_id, self._new_withdrawals)
 

@@ -5,14 +5,19 @@ The threads that use the database share it with the event loop.
 
 import threading
 from collections import OrderedDict, defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, datetime
-from typing import NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lost_changes import HINT_FIND_MISSING_SECRET
+from ssod.core.newest import FIRST_GENERATION, Decisions, Known, RowState
 from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
+from ssod.db.signing.tables import SignedTable
 from ssod.errors import NoKeyring, Unavailable
+
+if TYPE_CHECKING:
+    from ssod.db.signing.connection import SigningConnection
 
 # A server remembers the signatures of this many rows in each table: the ones that it has used last.
 MAX_SEEN_ROWS = 20_000
@@ -71,6 +76,31 @@ class StandaloneHost(NamedTuple):
         return NoKeyring("this program has no keyring")
 
 
+class LostRows:
+    """What a transaction needs from the local copy (local_copy/lost_rows.py). This class stands for a server without one."""
+
+    @property
+    def is_likely(self) -> bool:
+        """False if the copy is current, and has no lost row."""
+        return False
+
+    def find(
+        self,
+        connection: "SigningConnection | None",
+        table: SignedTable,
+        stamps: Mapping[RowId, int],
+        *,
+        is_whole_table: bool = False,
+    ) -> dict[RowId, Known]:
+        """The rows that have lost states. `stamps` are those of the rows that the caller has read, or 0 for a missing or invalid
+        one. Pass the `connection` if you have one.
+        """
+        return {}
+
+    def remember(self, row: RowId, state: RowState) -> None:
+        """Keep what this server has just written or read, because the database may lose it before the copy has read it."""
+
+
 class SeenRow(NamedTuple):
     """`content` is empty if the row was deleted. `sequence` orders what this server has learned."""
 
@@ -86,6 +116,8 @@ class RightsState:
         # The dictionaries are replaced, never changed. A host may have belonged to several environments.
         self.withdrawals_by_environment: dict[str, dict[str, Withdrawal]] = {}
         self.sequence = 0
+        self.lost_rows = LostRows()
+        self._generations = FIRST_GENERATION, 0
         self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
         self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
         self._forgotten_at = 0
@@ -121,6 +153,16 @@ class RightsState:
     @property
     def withdrawals(self) -> dict[str, Withdrawal]:
         return self.withdrawals_by_environment.get(self.host.environment_id, {})
+
+    @property
+    def decisions(self) -> Decisions:
+        return Decisions(*self._generations, self.withdrawals)
+
+    def set_generation(self, generation: int, discarded_before: int) -> None:
+        self._generations = max(generation, FIRST_GENERATION), discarded_before
+
+    def use_lost_rows(self, lost_rows: LostRows) -> None:
+        self.lost_rows = lost_rows
 
     def withdraw(self, environment: str, withdrawals: Withdrawals) -> None:
         with self._lock:

@@ -13,7 +13,7 @@ from sqlalchemy import ColumnElement, LargeBinary, Table, func
 from ssod.core.crypto.envelope import KEY_ID_BYTES, CiphertextPlace
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.ha.ledger import format_ledger_time
-from ssod.core.rights import RowId, row_right
+from ssod.core.rights import RowId, identity_right, row_right, source_right
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
 from ssod.schemas.applications import Flags
@@ -111,6 +111,7 @@ def _sso_rights(own_right: str, row: Columns) -> Iterator[str]:
 
 def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
     yield from (own_right, detail_right(own_right, "type", row["type"]))
+    yield identity_right(RowId("application", (row["name"],)), row.get("created_at") or 0)
     if row["enabled"]:
         yield f"{own_right}/enabled"
     flags = msgspec.structs.asdict(Flags()) | row["flags"]
@@ -120,7 +121,7 @@ def _application_rights(own_right: str, row: Columns) -> Iterator[str]:
 
 
 def _unit_grant_rights(own_right: str, row: Columns) -> Iterator[str]:
-    yield from (own_right, f"{own_right}/{row['application']}/{row['config']}/{row['field']}")
+    yield from (own_right, source_right(own_right, row))
 
 
 SSO_SWITCH = SignedTable(t.environment, ("disabled_at",), _sso_rights)

@@ -1,0 +1,220 @@
+"""Decides which state of a row is the newest, and which states a server must keep after a restore (docs/internals/adr/0021).
+
+A restore forks the history. Time orders the branches, but only the database's history or a person makes a server forget one.
+All times are microseconds since 1970.
+"""
+
+from collections.abc import Collection, Iterable, Mapping
+from datetime import UTC, datetime, timedelta
+from types import MappingProxyType
+from typing import Any, Literal, NamedTuple
+
+from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawals, identity_right, row_right, source_right
+from ssod.errors import RowNotTrusted
+
+# What to do with the rows that a copy has and a restored database lacks.
+NewerRowsChoice = Literal["keep", "restore", "discard"]
+
+# Release 0.3.0 counted its repairs. Every such count is below this, and every time is above it.
+FIRST_GENERATION = 1 << 32
+
+HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
+
+_EPOCH = datetime.fromtimestamp(0, UTC)
+
+
+class SignedRow(NamedTuple):
+    columns: dict[str, Any]
+    values: dict[str, bytes]
+
+
+class Record(NamedTuple):
+    """Names the record in the history that has written or deleted a row. `at` is 0 if that time is unknown."""
+
+    version: int = 0
+    at: int = 0
+
+
+class RowState(NamedTuple):
+    """A row as the database once had it, or its deletion if `row` is None.
+
+    `stamp` is the time of the signature or the deletion. `rank` is the stamp, or the last generation in which the database had
+    this state, if that is later. `identity` is `created_at` of the row's application, or None if it has none or that is unknown.
+    `is_lost`: a read of the database has shown that it lacks this state.
+    """
+
+    stamp: int
+    rank: int
+    identity: int | None
+    record: Record
+    row: SignedRow | None
+    is_lost: bool = False
+
+    @property
+    def updated_at(self) -> int:
+        """By the clock of the server that wrote the row. 0 for a deletion, and in a table without this column."""
+        moment = self.row.columns.get("updated_at") if self.row is not None else None
+        return (moment.replace(tzinfo=moment.tzinfo or UTC) - _EPOCH) // timedelta(microseconds=1) if moment else 0
+
+    @property
+    def fields(self) -> frozenset[str]:
+        return frozenset(self.row.values if self.row is not None else ())
+
+    @property
+    def order(self) -> tuple[int, int, int]:
+        """Removing a field keeps the signature, so the row with fewer values is the later one."""
+        return self.stamp, self.updated_at, -len(self.fields)
+
+    @property
+    def key(self) -> tuple[int, int, int, Record]:
+        return *self.order, self.record
+
+
+class Known(NamedTuple):
+    """All that a server knows of one row. `mirror` is what the database had at the last read. `lost` is what it had before, and
+    no longer has in any form. `owner` is the identity that the row's application had in that read, if the read has just happened.
+    """
+
+    mirror: RowState | None = None
+    lost: tuple[RowState, ...] = ()
+    owner: int | None = None
+
+    @property
+    def states(self) -> tuple[RowState, ...]:
+        return self.lost if self.mirror is None else (self.mirror, *self.lost)
+
+
+class Found(NamedTuple):
+    """What the database has of one row. `current` is None unless it has a valid row or a recorded deletion. For the `key` of a
+    known state, `recorded` has its record in the history. The history has the values of those that are `archived`.
+    """
+
+    current: RowState | None = None
+    recorded: Mapping[object, Record] = MappingProxyType({})
+    archived: Collection[object] = ()
+    owner: int | None = None
+
+
+class Decisions(NamedTuple):
+    """What people have decided, from the ledger. The `generation` rises with each decision about a restore. `discarded_before` is
+    the generation of the last one that has discarded the lost rows.
+    """
+
+    generation: int
+    discarded_before: int
+    withdrawals: Withdrawals
+
+    def has_withdrawn(self, right: str, time: int) -> bool:
+        withdrawal = self.withdrawals.get(right, NEVER_WITHDRAWN)
+        return withdrawal.is_active and withdrawal.at >= time
+
+    def has_destroyed(self, row: RowId, state: RowState) -> bool:
+        if row.table != "config" or state.row is None:
+            return False
+        return self.has_withdrawn(destruction_key(row, state.identity or 0, state.updated_at, len(state.fields)), state.rank)
+
+
+def destruction_key(row: RowId, identity: int, updated_at: int, value_count: int) -> str:
+    """Names a destroyed version among the withdrawals. Its number does not do that, because a restore uses numbers again."""
+    return f"destroyed/{'/'.join(row.key)}/{identity}/{updated_at}/{value_count}"
+
+
+def parse_destruction_key(key: str) -> RowId | None:
+    """The configuration, or None if this is an ordinary right."""
+    kind, *parts = key.split("/")
+    return RowId("config", (parts[0], "/".join(parts[1:-3]))) if kind == "destroyed" and parts else None
+
+
+def next_generation(generation: int, times: Iterable[int]) -> int:
+    """`times` are those of the clocks, and the ranks of all lost rows."""
+    return 1 + max(generation, *times)
+
+
+def choose(known: Known, generation: int, identity: int | None = None) -> RowState | None:
+    """The state that a server serves: the newest one about which nobody has decided. With `identity`, only of this application."""
+    undecided = [each for each in known.states if each is known.mirror or each.rank >= generation]
+    return max(_of_identity(undecided, identity), key=lambda each: each.order, default=None)
+
+
+def find_newer(known: Known, generation: int, identity: int | None = None) -> RowState | None:
+    """The newest lost state, if a write that builds on the database's row would hide it. That still applies after `keep`."""
+    states = [each for each in known.states if each is known.mirror or each.row is not None or each.rank >= generation]
+    newest = max(_of_identity(states, identity), key=lambda each: each.order, default=None)
+    return None if newest is known.mirror else newest
+
+
+def _of_identity(states: Iterable[RowState], identity: int | None) -> list[RowState]:
+    return [each for each in states if identity is None or each.identity == identity]
+
+
+def newer_row_error(row: RowId) -> RowNotTrusted:
+    return RowNotTrusted(f"{row} is refused: the database has lost a newer version, which this server knows", next_step=HINT_DECIDE)
+
+
+def advance(row: RowId, known: Known, found: Found, decisions: Decisions) -> Known:
+    """What a server knows after it has read the row from the database."""
+    current, lost = found.current, list[RowState]()
+    for each in sorted(known.states, key=lambda each: (each.order, each.rank), reverse=True):
+        if current is not None and is_same(each, current):
+            current = _merge(each, current)
+        elif current is not None and is_replaced(row, each, found._replace(current=current)):
+            if current.row is None and each.key in found.recorded:  # the history does not say whose row it has deleted
+                identity = each.identity if current.identity is None else current.identity
+                stamp = max(current.stamp, each.stamp + 1)
+                current = current._replace(identity=identity, stamp=stamp, rank=max(current.rank, stamp))
+        elif each.key not in found.archived and not any(each.order == other.order for other in lost):
+            lost.append(each._replace(is_lost=True))
+    return erase(row, Known(current, tuple(lost), found.owner), decisions)
+
+
+def is_same(ours: RowState, theirs: RowState) -> bool:
+    """A write-back may have given `theirs` another number."""
+    if ours.row is None or theirs.row is None:
+        return ours.row is theirs.row and (ours.stamp == theirs.stamp or ours.record == theirs.record)
+    has_lost_removal = ours.fields < theirs.fields and ours.record.version > theirs.record.version
+    return (ours.stamp, ours.updated_at) == (theirs.stamp, theirs.updated_at) and not has_lost_removal
+
+
+def _merge(ours: RowState, theirs: RowState) -> RowState:
+    rank = max(ours.rank, theirs.rank)
+    if ours.row is None or theirs.row is None:
+        return theirs._replace(stamp=max(ours.stamp, theirs.stamp), rank=rank, identity=ours.identity)
+    if ours.fields > theirs.fields and ours.record.version == theirs.record.version:
+        return ours._replace(rank=rank, is_lost=False)  # a signature stays valid if values vanish from the database
+    return theirs._replace(rank=rank)
+
+
+def is_replaced(row: RowId, ours: RowState, found: Found) -> bool:
+    """Whether the database has gone on from this state. Time alone does not show that, because it may be on another branch."""
+    if (current := found.current) is None:
+        return False
+    is_same_owner, is_later = current.identity == ours.identity, current.order > ours.order
+    if ours.key in found.recorded:
+        is_deleted = current.row is None and current.record >= found.recorded[ours.key]
+        return is_later or is_deleted or (not is_same_owner and current.record.version > ours.record.version)
+    # These have no value that could be lost. A grant may even pass to another application.
+    has_no_value = ours.row is None or row.table != "config"
+    return has_no_value and is_later and (is_same_owner or row.table == "unit_credential")
+
+
+def erase(row: RowId, known: Known, decisions: Decisions) -> Known:
+    """Leave out what people have discarded, withdrawn or destroyed. A destroyed version stays as a deletion."""
+
+    def without_values(state: RowState) -> RowState:
+        return state._replace(row=None, record=Record()) if decisions.has_destroyed(row, state) else state
+
+    lost = tuple(without_values(each) for each in known.lost if not _is_void(row, each, decisions))
+    return known._replace(mirror=known.mirror and without_values(known.mirror), lost=lost)
+
+
+def _is_void(row: RowId, state: RowState, decisions: Decisions) -> bool:
+    if state.rank < decisions.discarded_before:
+        return True
+    if row.table == "application":
+        return state.row is not None and decisions.has_withdrawn(identity_right(row, state.identity or 0), state.stamp)
+    if row.table == "mapping":  # nobody writes it back
+        return state.rank < decisions.generation
+    rights = [] if row.table == "config" else [row_right(row)]
+    if row.table == "unit_credential" and state.row is not None:
+        rights.append(source_right(row_right(row), state.row.columns))
+    return any(decisions.has_withdrawn(right, state.stamp) for right in rights)

@@ -1,0 +1,123 @@
+"""Finds out from the history whether the database has replaced a known row, or has lost it. Nobody signs the history, so what is
+found here must never grant anything.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
+
+import msgspec
+from sqlalchemy import Connection, func, select, text
+
+from ssod.core.clock_watch import JUMP_TOLERANCE
+from ssod.core.newest import Found, Known, Record, RowState, is_replaced, is_same
+from ssod.core.rights import RowId
+from ssod.db import schema as t
+from ssod.db.bulk import is_any_pair
+from ssod.db.clock import read_database_microseconds
+from ssod.db.signing import tables
+from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.tables import SignedTable
+from ssod.history.repository import Entry, read_old_versions
+
+HISTORY_TABLES = (tables.APPLICATIONS, *tables.LARGE_TABLES)
+# A transaction takes the time of a signature and that of its record from the same clock, at most this far apart (microseconds).
+_SAME_TRANSACTION = 1_000_000
+
+_H = t.history.c
+_COLUMNS = "h.application, h.name, h.version, h.at, h.action"
+_RECORDS_SQL = {
+    "postgresql": f"""SELECT h.* FROM json_array_elements(CAST(:keys AS json)) AS k, LATERAL (SELECT {_COLUMNS} FROM history AS h
+        WHERE h.application = k ->> 0 AND h.kind = :kind AND h.name = k ->> 1 AND h.version = CAST(k ->> 2 AS integer)
+        AND h.replaced IS NOT NULL OFFSET 0) AS h""",  # noqa: S608  constants
+    "sqlite": f"""SELECT {_COLUMNS} FROM json_each(:keys) AS k CROSS JOIN history AS h
+        WHERE h.application = json_extract(k.value, '$[0]') AND h.kind = :kind AND h.name = json_extract(k.value, '$[1]')
+        AND h.version = json_extract(k.value, '$[2]') AND h.replaced IS NOT NULL""",  # noqa: S608  constants
+}
+
+
+def _pair(row: RowId) -> tuple[str, str]:
+    return row.key[0], row.key[-1]
+
+
+def read_records(
+    connection: Connection, table: SignedTable, versions: Collection[tuple[RowId, int]]
+) -> dict[tuple[RowId, int], list[tuple[int, str]]]:
+    """The time and the action of each record that has written or deleted one of these versions."""
+    found: defaultdict[tuple[RowId, int], list[tuple[int, str]]] = defaultdict(list)
+    if versions:
+        rows = {_pair(row): row for row, _ in versions}
+        keys = msgspec.json.encode([(*_pair(row), version) for row, version in versions]).decode()
+        query = text(_RECORDS_SQL[connection.dialect.name])
+        for application, name, version, at, action in connection.execute(query, {"keys": keys, "kind": table.name}):
+            if (application, name) in rows:
+                found[rows[application, name], version].append((at, action))
+    return found
+
+
+def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, Record]:
+    """The last deletion of each row."""
+    if not rows:
+        return {}
+    by_pair = {_pair(row): row for row in rows}
+    query = select(_H.application, _H.name, _H.version, _H.at).filter_by(kind=table.name, action="delete")
+    found = connection.execute(query.where(_H.replaced.is_not(None), is_any_pair(connection, _H.application, _H.name, by_pair)))
+    return {
+        by_pair[application, name]: Record(*record)
+        for application, name, *record in sorted(found)
+        if (application, name) in by_pair
+    }
+
+
+def find_evidence(
+    connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known], found: Mapping[RowId, Found]
+) -> dict[RowId, Found]:
+    """Completes `found` for the rows whose known states differ from the database's."""
+    differing = {}
+    for row, each in known.items():
+        current = found[row].current
+        if states := [state for state in each.states if current is None or not is_same(state, current)]:
+            differing[row] = states
+    records = read_records(connection, table, {(row, each.record.version) for row, states in differing.items() for each in states})
+    result = {}
+    for row, states in differing.items():
+        recorded: dict[object, Record] = {
+            each.key: each.record for each in states if _is_recorded(each, records.get((row, each.record.version), ()))
+        }
+        result[row] = found[row]._replace(recorded=recorded)
+        if rest := [each for each in states if each.row is not None and not is_replaced(row, each, result[row])]:
+            result[row] = _search_history(connection, row, rest, result[row])
+    return result
+
+
+def _is_recorded(state: RowState, records: Sequence[tuple[int, str]]) -> bool:
+    if state.record.at:
+        return any(at == state.record.at for at, _ in records)
+    return any(abs(at - state.stamp) <= _SAME_TRANSACTION and action != "delete" for at, action in records)
+
+
+def _search_history(connection: SigningConnection, row: RowId, states: Sequence[RowState], found: Found) -> Found:
+    """For states without a record: it may have expired, or a write-back or a wrong clock has given it another one."""
+    records = select(t.history).filter_by(application=row.key[0], kind=row.table, name=row.key[-1]).where(_H.replaced.is_not(None))
+    oldest = connection.execute(records.order_by(_H.version, _H.at).limit(1)).first()
+    if oldest is None:
+        return found
+    is_trimmed = oldest.action != "delete"
+    expired = [each for each in states if is_trimmed and not each.is_lost and 0 < each.record.version <= oldest.replaced]
+    # The master moves the records that were made while the clock was ahead (history/future_times.py).
+    future = read_database_microseconds(connection) + JUMP_TOLERANCE * 1_000_000
+    versions = (
+        set(connection.scalars(records.with_only_columns(_H.version))) if any(each.record.at > future for each in states) else ()
+    )
+    moved = [each for each in states if not each.is_lost and each.record.at > future and each.record.version in versions]
+    found = found._replace(recorded={**found.recorded, **{each.key: Record(each.record.version) for each in expired + moved}})
+    if row.table != "config":
+        return found
+    # An undelete brings back a version with its time. So an old version counts only if the entry has changed after the state.
+    changed_at = max(
+        connection.scalar(records.with_only_columns(func.max(_H.at + 0))) or 0, found.current.stamp if found.current else 0
+    )
+    contents = read_old_versions(connection, Entry(row.key[0], "config", row.key[1]))
+    kept = {(each.created_at, each.updated_at, frozenset(each.values)) for _, each in contents if each is not None}
+    return found._replace(
+        archived={each.key for each in states if (each.identity, each.updated_at, each.fields) in kept and changed_at > each.stamp}
+    )

@@ -1,0 +1,167 @@
+"""Each check that keeps a keyring or a row from the wrong party. A test fails if its check is removed."""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Awaitable, Callable
+from contextlib import closing
+
+import pytest
+from history_fixtures import write
+from keys import make_keyring
+from msgspec.structs import replace
+from offline_fixtures import DAY, Site, password
+from simulation import ADMIN
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.errors import AuditUnavailable, InvalidValue, NoKeyring, NotEnrolled
+from ssod.local_copy import row_confirmer
+
+OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
+
+
+def edit(site: Site, name: str, sql: str, *values: object) -> None:
+    with closing(sqlite3.connect(site.copy_path(name))) as file, file:
+        file.execute(sql, values)
+
+
+@pytest.mark.parametrize("fault", ["canary", "no shared secret", "environment", None])
+def test_borrowed_keyring_must_fit_the_canaries_and_the_environment(on_site: OnSite, fault: str | None) -> None:
+    async def scenario(site: Site) -> None:
+        await site.cut_power("s1")
+        s1, real = site["s1"], site.world.sealed("m1")
+        assert real is not None
+        assert s1.copy.header is not None
+        if fault == "canary":
+            s1.copy.header = replace(
+                s1.copy.header, canaries={key: each[:-1] + bytes([each[-1] ^ 1]) for key, each in s1.copy.header.canaries.items()}
+            )
+        offered = {
+            "no shared secret": make_keyring(7, environment=real.environment),
+            "environment": Keyring.from_document(real.to_document().replace(real.environment.encode(), b"another")),
+        }.get(fault or "", real)
+        m2 = await site.start("m2")
+        m2.lender.lend = lambda *_: offered  # type: ignore[method-assign]
+        await site.catch_up()
+        assert (s1.node.keyring is None) == (fault is not None)
+
+    on_site(scenario)
+
+
+def test_only_a_standby_lends_only_to_an_enrolled_server_and_only_with_an_audit_line(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m2 = site["m2"]
+        assert m2.lender.lend(ADMIN, "s1") is m2.node.keyring
+        with pytest.raises(NoKeyring):
+            site["s1"].lender.lend(ADMIN, "m2")
+        with pytest.raises(NotEnrolled):
+            m2.lender.lend(ADMIN, "stranger")
+        m2.audit.full = True
+        with pytest.raises(AuditUnavailable):
+            m2.lender.lend(ADMIN, "s1")
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("cause", ["ended", "turned off", "removed"])
+def test_standby_without_a_valid_copy_lends_nothing(on_site: OnSite, cause: str) -> None:
+    async def scenario(site: Site) -> None:
+        m2 = site["m2"]
+        if cause == "ended":
+            await site.lose_database()
+            await site.catch_up(31 * DAY)
+        elif cause == "removed":
+            await m2.copy.destroy()
+        else:
+            m2.copy.max_age = 0
+        with pytest.raises(NoKeyring):
+            m2.lender.lend(ADMIN, "s1")
+
+    on_site(scenario)
+
+
+def test_edited_age_does_not_extend_a_copy(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await write(site["m1"], "db", {"password": "p"})
+        await site.catch_up()
+        await site.cut_power()
+        edit(site, "m2", "UPDATE copy_header SET document = CAST(json_set(CAST(document AS TEXT), '$.stamp', 'OWUxOA==') AS BLOB)")
+        assert await password(await site.start("m2")) == "DatabaseUnavailable"
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "UPDATE copy_lost SET stamp = stamp + 1000000000 WHERE second = 'db'",
+        "UPDATE copy_lost SET (content, stamp) = (SELECT content, stamp FROM copy_lost WHERE second = 'other') WHERE second = 'db'",
+    ],
+    ids=["time", "another row"],
+)
+def test_edited_lost_row_is_neither_served_nor_written_back(on_site: OnSite, sql: str) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = site["m1"]
+        await write(m1, "db", {"password": "stored"})
+        snapshot = site.snapshot()
+        for name in ("db", "other"):
+            await write(m1, name, {"password": "lost"})
+        await site.catch_up()
+        site.replace_database(snapshot)
+        await site.catch_up()
+        site.stop("m2")
+        edit(site, "m1", sql)
+        assert await password(m1) != "lost"
+        newer = (await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")).newer
+        assert (newer.rows, newer.skipped) == (
+            ["configuration store/other"],
+            ["configuration store/db: no server has it with a valid signature"],
+        )
+
+    on_site(scenario)
+
+
+def test_row_under_a_pruned_secret_is_not_written_back(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], site.snapshot()
+        await write(m1, "db", {"password": "lost"})
+        await site.catch_up()
+        site.replace_database(snapshot)
+        await site.catch_up()
+        stolen = site.copy_path("m2").read_bytes()
+        await site.rotate(m1)
+        await m1.rotation.re_encrypt(ADMIN, None, 1000)
+        (kept,) = (await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)).kept
+        assert "only its local copy has" in kept.reason
+        await site.catch_up()
+        assert await site.prune(m1)
+        assert await password(await site.start("m1")) == "lost"
+        for name in ("m1", "m2"):
+            site.stop(name)
+        site.copy_path("m1").unlink()
+        site.copy_path("m2").write_bytes(stolen)
+        for name in ("m1", "m2"):
+            await site.start(name)
+        await site["m1"].repair.repair(ADMIN, dry_run=False, newer_rows="restore")
+        assert site.sql("SELECT name FROM config") == []
+
+    on_site(scenario)
+
+
+def test_copy_offers_no_mappings_and_no_servers(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        for table, key in (("mapping", ["people", "user:ann"]), ("server", ["m1"]), ("config", ["store"])):
+            with pytest.raises(InvalidValue):
+                await site["m2"].copy_offers.read_rows(table, [key])
+
+    on_site(scenario)
+
+
+def test_another_version_with_the_same_number_is_not_confirmed(on_site: OnSite, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(site: Site) -> None:
+        await write(site["m1"], "db", {"password": "p"})
+        await site.catch_up()
+        assert (await site["m2"].row_confirmer.follow_and_confirm("store", "db", 1, 0)).problem
+
+    monkeypatch.setattr(row_confirmer, "KEEP_TIMEOUT", row_confirmer.KEEP_POLL_INTERVAL)
+    on_site(scenario)
