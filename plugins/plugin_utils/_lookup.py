@@ -29,7 +29,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate i
     load_tls_context,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Endpoint, FailureLog, list_endpoints
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Endpoint, list_endpoints
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
@@ -113,7 +113,7 @@ def find_endpoints(servers: t.Sequence[str], variables: t.Mapping[str, t.Any]) -
 def remote_reader(paths: CertificateFiles, endpoints: t.Sequence[Endpoint], loader: DataLoader) -> RemoteReader:
     if paths not in _tls_contexts:
         _tls_contexts[paths] = load_tls_context(paths, ControlNodeFiles(AnsibleVault(loader)))
-    return RemoteReader(_tls_contexts[paths], endpoints, FailureLog(C.DEFAULT_LOCAL_TMP))
+    return RemoteReader(_tls_contexts[paths], endpoints, C.DEFAULT_LOCAL_TMP)
 
 
 def _find_hostvars(variables: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:

@@ -228,6 +228,7 @@ def test_errors_of_the_client_match_those_of_ssod() -> None:
             yield from all_of(child)
 
     published = {kind.problem: kind.status for kind in all_of(ssod.errors.SsodError)}
+    published[c.Outdated.name] = 503  # the client finds this out itself
     for kind in all_of(c.HoldfastError):
         assert getattr(c, kind.__name__) is kind
         name = getattr(kind, "name", "")

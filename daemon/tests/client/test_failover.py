@@ -6,8 +6,8 @@ import ssl
 import pytest
 
 from ssod.client import Client, Unreachable, exchange
-from ssod.client.exchange import Response, Watch
-from ssod.client.servers import Failover
+from ssod.client.exchange import Response
+from ssod.client.servers import Failover, ReaderMemory
 
 A, B, C = ("a", 1), ("b", 2), ("c", 3)
 READ = exchange.get_config("app", "db", reveal=True)
@@ -20,32 +20,32 @@ def problem(status: int, name: str) -> Response:
 
 
 def test_read_tries_each_server_once_and_returns_a_servers_own_reason() -> None:
-    failover, unavailable = Failover([A, B, C], B, READ), problem(503, "no-keyring")
+    failover, unavailable = Failover([A, B, C], B, READ, ReaderMemory()), problem(503, "no-keyring")
     assert (failover.handle(ANSWER_LOST), failover.address) == (None, C)
     assert (failover.handle(unavailable), failover.address) == (None, A)
     assert failover.handle(NOT_CONNECTED) is unavailable
 
 
 def test_error_names_every_server_and_only_the_last_gets_the_full_time() -> None:
-    failover = Failover([A, B], A, READ)
-    assert failover.connect_timeout(15) == 2
+    failover = Failover([A, B], A, READ, ReaderMemory())
+    assert failover.time_limits(15, 0) == (2, 15)
     failover.handle(NOT_CONNECTED)
-    assert failover.connect_timeout(15) == 15
+    assert failover.time_limits(15, 0) == (15, 15)
     with pytest.raises(Unreachable, match=r"^a:1: refused; b:2: lost$"):
         failover.handle(ANSWER_LOST)
 
 
 @pytest.mark.parametrize("status", [400, 403, 404, 409, 500])
 def test_refusal_is_final(status: int) -> None:
-    failover, refusal = Failover([A, B], A, READ), problem(status, "any")
+    failover, refusal = Failover([A, B], A, READ, ReaderMemory()), problem(status, "any")
     assert (failover.handle(refusal), failover.address) == (refusal, A)
 
 
 def test_write_goes_to_the_next_server_only_if_it_has_changed_nothing() -> None:
-    failover = Failover([A, B, C], A, WRITE)
+    failover = Failover([A, B, C], A, WRITE, ReaderMemory())
     assert failover.handle(NOT_CONNECTED) is failover.handle(problem(503, "master-lost")) is None
-    assert Failover([A, B], A, WRITE).handle(problem(503, "database-unavailable")) is not None
-    failover = Failover([A, B], A, WRITE)
+    assert Failover([A, B], A, WRITE, ReaderMemory()).handle(problem(503, "database-unavailable")) is not None
+    failover = Failover([A, B], A, WRITE, ReaderMemory())
     with pytest.raises(Unreachable, match="lost"):
         failover.handle(ANSWER_LOST)
     assert failover.address == B  # for the next request
@@ -57,16 +57,3 @@ def test_servers_are_given_as_text_or_pairs() -> None:
     for servers in ([], "a", ["https://a"], ["a:x"]):
         with pytest.raises(ValueError, match=r"servers must be|is not HOST|Port"):
             Client(servers=servers, tls=tls)
-
-
-def test_watch_skips_an_older_version_only_if_it_comes_from_a_local_copy() -> None:
-    """The answers also have a member of a newer server, and lack `cached_at` as those of an older one do."""
-
-    def versions(*answers: dict[str, object]) -> list[int]:
-        watch = Watch("app", "db", reveal=True, wait=1)
-        common = {"application": "app", "name": "db", "properties": {}, "masked": [], "key_id": "", "updated_at": "", "new": [1]}
-        configs = [watch.handle(Response(200, {}, json.dumps(common | each).encode())) for each in answers]
-        return [each.version for each in configs if each]
-
-    assert versions({"version": 5}, {"version": 4, "cached_at": "then"}, {"version": 6, "cached_at": "then"}) == [5, 6]
-    assert versions({"version": 5}, {"version": 4}) == [5, 4]

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from ssod.client import Config
+from ssod.client.rank import Position
 from ssod.deliveries.files import read_stamp
 from ssod.deliveries.follower import Outage
 from ssod.deliveries.plan import Delivery, Plan, UnitAction, Verb
@@ -63,9 +64,9 @@ class Rig:
     def start(self) -> None:
         self.service = DeliveryService(self.plan, self.host)
 
-    def receive(self, version: int, password: str | None, *, is_cached: bool = False) -> None:
+    def receive(self, version: int, password: str | None) -> None:
         properties = {"user": "me"} | ({} if password is None else {"password": password})
-        self.service.handle({DB: Config(*DB, version, properties, (), "", "", "then" if is_cached else None)})
+        self.service.handle({DB: Config(*DB, version, properties, (), "", "", None, rank=(version, version))})
 
     def advance(self, seconds: float = 0, problem: str = "") -> list[str]:
         """The actions that begin after this time. They end at once."""
@@ -145,17 +146,16 @@ def test_faults_keep_the_old_file_and_are_logged_once_without_the_value(rig: Rig
     assert (rig.advance(), rig.state()) == ([], "current")
 
 
-def test_older_version_counts_only_if_it_comes_from_the_database(rig: Rig) -> None:
+def test_position_of_a_delivered_value_outlasts_a_restart(rig: Rig) -> None:
     rig.receive(5, "five")
     rig.start()
-    rig.receive(4, "four", is_cached=True)
-    assert rig.file.read_text() == "me:five"
+    assert rig.service.delivered_position(DB) == Position(5, (5, 5))
     rig.receive(4, "four")
-    assert rig.file.read_text() == "me:four"
+    assert (rig.file.read_text(), rig.service.delivered_position(DB)) == ("me:four", Position(4, (4, 4)))
 
 
 @pytest.mark.parametrize("action", [None, RELOAD])
-def test_older_copy_is_refused_after_a_kill_right_after_the_rename(tmp_path: Path, action: UnitAction | None) -> None:
+def test_position_outlasts_a_kill_right_after_the_rename(tmp_path: Path, action: UnitAction | None) -> None:
     class KilledHost(FakeHost):
         def log(self, message: str, *, is_problem: bool = False) -> None:
             if "version 5" in message:  # the service logs this before it saves its state
@@ -167,8 +167,7 @@ def test_older_copy_is_refused_after_a_kill_right_after_the_rename(tmp_path: Pat
     with pytest.raises(SystemExit):
         rig.receive(5, "five")
     rig.start()
-    rig.receive(4, "four", is_cached=True)
-    assert rig.file.read_text() == "me:five"
+    assert (rig.file.read_text(), rig.service.delivered_position(DB)) == ("me:five", Position(5, (5, 5)))
 
 
 def test_file_waits_for_all_of_its_configurations(tmp_path: Path) -> None:

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads from the SSO servers over mutual TLS. It asks the next server after a failed connection or a 503, and never after a refusal."""
+"""Reads from the SSO servers over mutual TLS. It asks the next server after a failed connection, a 503, or an answer that is not final."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ import http.client
 import os
 import socket
 import ssl
+import time
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodUnreachable, parse_ssod_response
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.answers import Answer, Position, PositionLog, judge_answer
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Address, Endpoint, FailureLog
 
 # A server without power refuses nothing, so this is what it costs (seconds).
@@ -23,6 +25,8 @@ QUICK_CONNECT_TIMEOUT = 1.0
 # If no server has answered, those that ran into the first limit get this one. The network or this control node may just be slow.
 PATIENT_CONNECT_TIMEOUT = 5.0
 ANSWER_TIMEOUT = 15.0
+# After an answer without the database, ask the other servers for this long in total, and each one at most this long (seconds).
+SEARCH_SECONDS, SEARCH_ATTEMPT_SECONDS = 2.0, 1.0
 
 # The lookups of a task share a connection. The key has the process id, because a worker must not use the connection of its parent.
 _connections: dict[tuple[int, ssl.SSLContext, Address], http.client.HTTPConnection] = {}
@@ -35,30 +39,32 @@ class _ConnectTimeout(OSError):
 class RemoteReader(SsodClient):
     """Only reads, because it may send a request to several servers."""
 
-    def __init__(self, context: ssl.SSLContext, endpoints: t.Sequence[Endpoint], failures: FailureLog) -> None:
+    def __init__(self, context: ssl.SSLContext, endpoints: t.Sequence[Endpoint], directory: str) -> None:
+        """In `directory`, the lookups of one run share what they have learned."""
         super().__init__()
         self._context = context
         self._endpoints = endpoints
-        self._failures = failures
+        self._failures = FailureLog(directory)
+        self._positions = PositionLog(directory)
 
     def _send(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
         if method != "GET":
             raise AssertionError("lookups never write")
-        problems: dict[Address, OSError | http.client.HTTPException | SsodError] = {}
+        path = target.partition("?")[0]
+        key = " ".join([path, *sorted(each.label for each in self._endpoints)])  # a play may read from several environments
+        seen, problems = self._positions.read(key), dict[Address, Exception]()
+        answers: dict[Address, tuple[Endpoint, Answer]] = {}
         for connect_timeout in (QUICK_CONNECT_TIMEOUT, PATIENT_CONNECT_TIMEOUT):
-            tried = {address for address, problem in problems.items() if not isinstance(problem, _ConnectTimeout)}
-            for endpoint in self._failures.in_order(self._endpoints):
-                address = endpoint.find_address()
-                if address is not None and address not in tried:
-                    tried.add(address)
-                    try:
-                        status, content = self._get(address, target, connect_timeout)
-                        if status == 503:
-                            parse_ssod_response(status, content, f"GET {target}")  # raises the server's reason
-                        return status, content
-                    except (OSError, http.client.HTTPException, SsodError) as error:
-                        problems[address] = error
-                self._failures.record(endpoint)
+            if (answer := self._ask_all(target, seen, connect_timeout, answers, problems)) is not None:
+                if answer.position is not None:
+                    self._positions.advance(key, answer.position)
+                return answer.status, answer.content
+        if answers:
+            raise SsodError(
+                "outdated",
+                f"this run has got a newer value of {path.removeprefix('/v1/applications/').replace('/config/', '/')} than any server that answers has now",
+                "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`",
+            )
         raise SsodUnreachable(
             "ssod-unreachable",
             "no SSO server can answer",
@@ -67,12 +73,47 @@ class RemoteReader(SsodClient):
             conditions=[f"{address}: {_describe(problem)}" for address, problem in problems.items()],
         )
 
-    def _get(self, address: Address, target: str, connect_timeout: float) -> tuple[int, bytes]:
-        key = os.getpid(), self._context, address
+    def _ask_all(
+        self, target: str, seen: Position | None, connect_timeout: float, answers: dict[Address, tuple[Endpoint, Answer]], problems: dict[Address, Exception]
+    ) -> Answer | None:
+        """The first final answer, or else the best one that is not outdated. Adds to `answers` and `problems`."""
+        tried = {*answers, *(address for address, problem in problems.items() if not isinstance(problem, _ConnectTimeout))}
+        search_ends_at = None
+        for endpoint in self._failures.in_order(self._endpoints):
+            limits = connect_timeout, ANSWER_TIMEOUT
+            if search_ends_at is not None:
+                if (left := search_ends_at - time.monotonic()) <= 0 or self._failures.has(endpoint):
+                    self._failures.record(endpoint)  # so a play waits only once
+                    continue
+                limits = (min(left, SEARCH_ATTEMPT_SECONDS) / 2,) * 2
+            address = endpoint.find_address()
+            if address is not None and address not in tried:
+                tried.add(address)
+                try:
+                    answer = self._ask(address, target, seen, *limits)
+                except (OSError, http.client.HTTPException, SsodError) as error:
+                    problems[address] = error
+                else:
+                    if answer.is_final:
+                        for earlier, _answer in answers.values():
+                            self._failures.record(earlier)
+                        return answer
+                    answers[address] = endpoint, answer
+                    if search_ends_at is None and not answer.is_outdated:
+                        search_ends_at = time.monotonic() + SEARCH_SECONDS
+                    continue
+            self._failures.record(endpoint)
+        return max((answer for _endpoint, answer in answers.values() if not answer.is_outdated), key=lambda each: each.worth, default=None)
+
+    def _ask(self, address: Address, target: str, seen: Position | None, connect_timeout: float, answer_timeout: float) -> Answer:
+        key, found = (os.getpid(), self._context, address), None
         if key in _connections:
             with contextlib.suppress(ConnectionError, ssl.SSLError, http.client.HTTPException):  # ssod has closed the idle connection
-                return _exchange(key, _connections.pop(key), target)
-        return _exchange(key, self._connect(address, connect_timeout), target)
+                found = _exchange(key, _connections.pop(key), target, answer_timeout)
+        response, content = found or _exchange(key, self._connect(address, connect_timeout), target, answer_timeout)
+        if response.status == 503:
+            parse_ssod_response(response.status, content, f"GET {target}")  # raises the server's reason
+        return judge_answer(response.status, content, seen, is_provisional="holdfast-provisional" in response.headers)
 
     def _connect(self, address: Address, timeout: float) -> http.client.HTTPConnection:
         connection = http.client.HTTPConnection(address.name, address.port)
@@ -82,12 +123,14 @@ class RemoteReader(SsodClient):
                 connection.sock = self._context.wrap_socket(plain, server_hostname=address.name)
         except TimeoutError:
             raise _ConnectTimeout(f"no connection within {timeout:g} s") from None
-        connection.sock.settimeout(ANSWER_TIMEOUT)
         return connection
 
 
-def _exchange(key: tuple[int, ssl.SSLContext, Address], connection: http.client.HTTPConnection, target: str) -> tuple[int, bytes]:
+def _exchange(
+    key: tuple[int, ssl.SSLContext, Address], connection: http.client.HTTPConnection, target: str, timeout: float
+) -> tuple[http.client.HTTPResponse, bytes]:
     try:
+        connection.sock.settimeout(timeout)
         connection.request("GET", target, headers={"Accept": "application/json, application/problem+json"})
         response = connection.getresponse()
         content = response.read()
@@ -96,7 +139,7 @@ def _exchange(key: tuple[int, ssl.SSLContext, Address], connection: http.client.
         raise
     if not response.will_close:  # otherwise http.client would connect again by itself, without TLS
         _connections[key] = connection
-    return response.status, content
+    return response, content
 
 
 def _describe(problem: Exception) -> str:

@@ -97,6 +97,9 @@ class FailureLog:
             self._directory.mkdir(exist_ok=True)
             (self._directory / _file_name(endpoint)).touch()
 
+    def has(self, endpoint: Endpoint) -> bool:
+        return (self._directory / _file_name(endpoint)).exists()
+
     def in_order(self, endpoints: t.Iterable[Endpoint]) -> list[Endpoint]:
         """Those that have failed come last, and the latest failure at the very end."""
         try:

@@ -42,6 +42,12 @@
     sso_new_master: "{{ _sso_recovered_master }}"
   when: not __sso_recovered_environment.environment.master
 
+# Clients may have got newer values from the lost servers, and would refuse the recovered ones.
+- name: Let all readers accept the recovered values
+  ansible.builtin.include_tasks: restore/repair.yml
+  vars:
+    _sso_restored_master: "{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"
+
 - name: Back up the master secret here
   ansible.builtin.include_role:
     name: holdfast.sso.master

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 class Config:
     """A configuration. `masked` has the names of the masked fields that have a value. If the SSO database cannot be reached,
     `cached_at` is when `ssod` last read the configuration there. `expires` has the date of each field that has one. Times are
-    in RFC 3339.
+    in RFC 3339. `rank` orders the answers of all servers (rank.py).
     """
 
     application: str
@@ -22,6 +22,7 @@ class Config:
     updated_at: str
     cached_at: str | None
     expires: Mapping[str, str] = field(default_factory=dict)
+    rank: tuple[int, int] | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -26,7 +26,7 @@ from .blocking import DEFAULT_SOCKET, DEFAULT_TIMEOUT, RETRY_PAUSE
 from .errors import NotUnderstood, Unavailable, Unreachable, unreachable
 from .exchange import Expires, Generate, Request, Response, Watch
 from .history import Kind
-from .servers import Address, Failover, list_addresses
+from .servers import Address, Failover, ReaderMemory, list_addresses
 
 T = TypeVar("T")
 
@@ -49,11 +49,11 @@ class _Session:
         """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable,
         NotUnderstood.
         """
-        failover, answer = Failover(self._client.servers, self._address, request), None
+        failover, answer = Failover(self._client.servers, self._address, request, self._client.memory), None
         while answer is None:
             outcome: Response | Unreachable
             try:
-                outcome = await self._send_to_current(request, extra_timeout, failover.connect_timeout(self._client.timeout))
+                outcome = await self._send_to_current(failover.request, *failover.time_limits(self._client.timeout, extra_timeout))
             except Unreachable as error:
                 outcome = error
             try:
@@ -64,8 +64,7 @@ class _Session:
                     self._address = failover.address
         return answer
 
-    async def _send_to_current(self, request: Request[T], extra_timeout: float, connect_timeout: float) -> Response:
-        time_limit = self._client.timeout + extra_timeout
+    async def _send_to_current(self, request: Request[T], connect_timeout: float, time_limit: float) -> Response:
         if request.repeatable and self._streams is not None:
             try:
                 return await self._exchange(request, time_limit)
@@ -149,6 +148,7 @@ class AsyncClient:
         self.tls = tls
         self.server_name = server_name or (address[0] if address else None)
         self.timeout = timeout
+        self.memory = ReaderMemory()
         self._session = _Session(self)
         self._lock = asyncio.Lock()
 

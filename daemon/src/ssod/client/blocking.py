@@ -30,7 +30,7 @@ from .answers import (
 from .errors import Unavailable, Unreachable, unreachable
 from .exchange import Expires, Generate, Request, Response, Watch
 from .history import Kind
-from .servers import Address, Failover, list_addresses
+from .servers import Address, Failover, ReaderMemory, list_addresses
 
 T = TypeVar("T")
 
@@ -76,11 +76,11 @@ class _Session:
 
     def send(self, request: Request[T], extra_timeout: float = 0.0) -> Response:
         """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable."""
-        failover, answer = Failover(self._client.servers, self._address, request), None
+        failover, answer = Failover(self._client.servers, self._address, request, self._client.memory), None
         while answer is None:
             outcome: Response | Unreachable
             try:
-                outcome = self._send_to_current(request, extra_timeout, failover.connect_timeout(self._client.timeout))
+                outcome = self._send_to_current(failover.request, *failover.time_limits(self._client.timeout, extra_timeout))
             except Unreachable as error:
                 outcome = error
             try:
@@ -91,12 +91,12 @@ class _Session:
                     self._address = failover.address
         return answer
 
-    def _send_to_current(self, request: Request[T], extra_timeout: float, connect_timeout: float) -> Response:
+    def _send_to_current(self, request: Request[T], connect_timeout: float, time_limit: float) -> Response:
         # After a fork, the child process must not use the connection of its parent.
         reusable = self._connection if request.repeatable and self._pid == os.getpid() else None
         if reusable is not None:
             with suppress(ConnectionError, http.client.BadStatusLine):  # ssod has closed the idle connection
-                return self._exchange(reusable, request, extra_timeout)
+                return self._exchange(reusable, request, time_limit)
         self.close()
         connection = _Connection(self._client, self._address, connect_timeout)
         try:
@@ -105,13 +105,13 @@ class _Session:
             raise unreachable(error, connect_timeout, perhaps_done=False) from None
         self._connection, self._pid = connection, os.getpid()
         try:
-            return self._exchange(connection, request, extra_timeout)
+            return self._exchange(connection, request, time_limit)
         except (ConnectionError, http.client.BadStatusLine) as error:
             raise Unreachable(f"the connection to ssod was lost: {type(error).__name__}", perhaps_done=True) from None
 
-    def _exchange(self, connection: _Connection, request: Request[T], extra_timeout: float) -> Response:
+    def _exchange(self, connection: _Connection, request: Request[T], time_limit: float) -> Response:
         try:
-            connection.sock.settimeout(self._client.timeout + extra_timeout)
+            connection.sock.settimeout(time_limit)
             connection.putrequest(request.method, request.target, skip_host=True, skip_accept_encoding=True)
             for name, value in request.headers.items():
                 connection.putheader(name, value)
@@ -128,7 +128,7 @@ class _Session:
                 error, OSError | http.client.HTTPException
             ):
                 raise
-            raise unreachable(error, self._client.timeout + extra_timeout, perhaps_done=True) from None
+            raise unreachable(error, time_limit, perhaps_done=True) from None
 
     def move_to_next_server(self) -> None:
         servers = self._client.servers
@@ -145,6 +145,7 @@ class _Session:
 class Client:
     """Connects to `ssod` on this host, through its unix socket. To use other servers, set `tls`, and `servers` or one `address`.
     The connection then uses mutual TLS. The client goes on to the next server after a failed connection or a 503, and stays there.
+    It prefers a server that has its database. It raises Outdated instead of returning an older configuration than before.
 
     Threads may share a client; their requests run one after the other. Every method raises subclasses of HoldfastError.
     """
@@ -165,6 +166,7 @@ class Client:
         self.tls = tls
         self.server_name = server_name or (address[0] if address else None)
         self.timeout = timeout
+        self.memory = ReaderMemory()
         self._session = _Session(self)
         self._lock = threading.Lock()
 

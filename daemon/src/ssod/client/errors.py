@@ -165,6 +165,12 @@ class Unavailable(Problem):
     pass
 
 
+class Outdated(Unavailable):
+    """This client has got a newer value than any server that answers has now."""
+
+    name = "outdated"
+
+
 class Detached(Unavailable):
     pass
 

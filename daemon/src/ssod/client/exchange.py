@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import base64
+import copy
 import json
+import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import fields
 from datetime import date, timedelta
@@ -12,6 +14,7 @@ from urllib.parse import quote, urlencode
 
 from .answers import Config, Credentials, ExpiringValue, Ticket, WrittenConfig
 from .errors import NotUnderstood, problem_in
+from .rank import Position
 
 T = TypeVar("T")
 # Names of fields, or a rule for each, such as {"pin": {"length": 6, "characters": "digits"}}.
@@ -43,12 +46,18 @@ class Request(Generic[T]):
         self.repeatable = repeatable
         self._read = read
 
+    def without_wait(self) -> Request[T]:
+        """The same request, to which a server answers at once."""
+        other = copy.copy(self)
+        other.target = re.sub(r"(?<=[?&]wait=)[^&]*", "0", self.target)
+        return other
+
     def parse(self, response: Response) -> T:
         if response.status >= 400:
             raise problem_in(response.status, response.body)
         try:
             return self._read(json.loads(response.body))
-        except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
             raise NotUnderstood(f"an unexpected answer with HTTP status {response.status}") from None
 
 
@@ -152,8 +161,6 @@ class Watch:
         etag, self._etag = self._etag, response.headers.get("etag")
         if config.version == self._last_version and etag == self._etag:
             return None
-        if config.cached_at is not None and config.version < (self._last_version or 0):
-            return None  # another server has answered from an older local copy
         self._last_version = config.version
         return config
 
@@ -176,6 +183,7 @@ def _parse_config(document: dict[str, Any]) -> Config:
         document["updated_at"],
         document.get("cached_at"),
         dict(document.get("expires", {})),
+        Position.of(document).rank,
     )
 
 

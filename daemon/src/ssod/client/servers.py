@@ -2,18 +2,32 @@
 
 from __future__ import annotations
 
+import json
+import re
+import threading
+import time
 from collections.abc import Iterable
-from typing import Any
+from contextlib import suppress
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from .errors import Detached, NoKeyring, Unreachable, problem_in
+from .errors import Detached, NoKeyring, Outdated, Problem, Unreachable, problem_in
 from .exchange import Request, Response
+from .rank import Position, advance, is_older
 
 Address = tuple[str, int]
 
 DEFAULT_PORT = 7443
 # While other servers are left, wait only this long for a connection (seconds).
 FAILOVER_CONNECT_TIMEOUT = 2.0
+# After an answer without the database, ask the other servers for this long in total, and each one at least this long (seconds).
+SEARCH_SECONDS, MIN_SEARCH_SECONDS = 2.0, 0.5
+# If none of them had the database, take such answers at once for this long (seconds).
+SEARCH_PAUSE_SECONDS = 5.0
+# A client remembers the position of this many configurations.
+MAX_POSITIONS = 10_000
+
+_CONFIG_PATH = re.compile(r"/v1/applications/[^/?]+/config/[^/?]+(?=\?|$)")
 
 
 def list_addresses(address: Address | None, servers: Iterable[str | Address] | None, *, has_tls: bool) -> list[Address]:
@@ -36,28 +50,119 @@ def _parse_address(server: str | Address) -> Address:
     return parts.hostname, parts.port or DEFAULT_PORT
 
 
-class Failover:
-    """The attempts of one request. They begin with `current`, and try each server once."""
+class ReaderMemory:
+    """What a client has learned from earlier answers. `positions` are by the path of the configuration."""
 
-    def __init__(self, addresses: list[Address], current: Address | None, request: Request[Any]) -> None:
+    def __init__(self) -> None:
+        self.positions: dict[str, Position] = {}
+        self.next_search_at = float("-inf")
+        self._lock = threading.Lock()
+
+    def accept(self, path: str, position: Position) -> None:
+        """A watch in another thread may have got a newer value meanwhile."""
+        with self._lock:
+            seen = self.positions.get(path)
+            if not is_older(position, seen, is_cached=False):
+                self.positions[path] = advance(seen, position)
+            if len(self.positions) > MAX_POSITIONS:
+                del self.positions[next(iter(self.positions))]
+
+
+class _Answer(NamedTuple):
+    """`position` is None unless it has a configuration."""
+
+    address: Address | None
+    response: Response
+    position: Position | None
+    is_provisional: bool
+    is_outdated: bool
+
+    @property
+    def worth(self) -> tuple[object, ...]:
+        """Of the answers that are not final, the best one is the newest value."""
+        position = self.position or Position(0)
+        return not self.is_outdated, self.response.status < 400, position.rank or (0, 0), position.version
+
+
+class Failover:
+    """The attempts of one request. They begin with `current`, and try each server once. An answer is final if the server has its
+    database, and if the reader has not seen a newer value.
+    """
+
+    def __init__(self, addresses: list[Address], current: Address | None, request: Request[Any], memory: ReaderMemory) -> None:
         first = addresses.index(current) if current in addresses else 0
         self._left = addresses[first + 1 :] + addresses[:first]
-        self._request = request
+        self._memory = memory
+        match = _CONFIG_PATH.match(request.target) if request.method == "GET" else None
+        self._path = match[0] if match else ""
+        self._seen = memory.positions.get(self._path)
         self._failures: list[tuple[Address | None, Response | Unreachable]] = []
+        self._answers: list[_Answer] = []
+        self._search_ends_at = 0.0
+        self.request = request
         self.address = current
 
-    def connect_timeout(self, timeout: float) -> float:
-        return min(timeout, FAILOVER_CONNECT_TIMEOUT) if self._left else timeout
+    def time_limits(self, timeout: float, extra_timeout: float) -> tuple[float, float]:
+        """For the connection of the next attempt, and for its answer (seconds)."""
+        if not self._search_ends_at:
+            return min(timeout, FAILOVER_CONNECT_TIMEOUT) if self._left else timeout, timeout + extra_timeout
+        left = self._search_ends_at - time.monotonic()
+        share = max(0.01, min(left, max(MIN_SEARCH_SECONDS, left / (len(self._left) + 1))) / 2)
+        return share, share
 
     def handle(self, outcome: Response | Unreachable) -> Response | None:
-        """The answer to the request, or None if it must be sent again. Either way, the next attempt goes to `address`.
+        """The answer to the request, or None if `request` must be sent again. Either way, the next attempt goes to `address`.
 
         Raises Unreachable.
         """
         if isinstance(outcome, Response) and outcome.status != 503:
-            return outcome
-        self._failures.append((self.address, outcome))
-        may_repeat = self._request.repeatable or _has_changed_nothing(outcome)
+            answer = self._judge(outcome)
+            if not (answer.is_provisional or answer.is_outdated):
+                return self._accept(answer)
+            self._answers.append(answer)
+        else:
+            self._failures.append((self.address, outcome))
+        return self._search() if self._answers else self._fail_over(outcome)
+
+    def _judge(self, response: Response) -> _Answer:
+        seen = self._seen
+        position, is_cached = seen if response.status == 304 else None, False
+        is_provisional = "holdfast-provisional" in response.headers
+        if response.status == 200 and (self._path or b'"cached_at":"' in response.body):
+            with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):  # the caller reports this
+                document = json.loads(response.body)
+                is_cached = document.get("cached_at") is not None
+                # With a rank and no header, the server has its database, and a newer value that the database has lost.
+                is_provisional = is_provisional or (is_cached and document.get("rank") is None)
+                position = Position.of(document) if self._path else None
+        elif response.status == 409 and self._path:  # another server may have the value that the database has lost
+            error = problem_in(response.status, response.body)
+            is_provisional = is_provisional or (isinstance(error, Problem) and error.problem == "row-not-trusted")
+        is_outdated = position is not None and is_older(position, seen, is_cached=is_cached)
+        return _Answer(self.address, response, position, is_provisional and self.request.repeatable, is_outdated)
+
+    def _accept(self, answer: _Answer) -> Response:
+        self.address = answer.address
+        if answer.is_outdated:
+            return _outdated_response(self._path)
+        if answer.position is not None:
+            self._memory.accept(self._path, answer.position)
+        return answer.response
+
+    def _search(self) -> Response | None:
+        now, best = time.monotonic(), max(self._answers, key=lambda each: each.worth)
+        if not best.is_outdated and not self._search_ends_at:
+            if now < self._memory.next_search_at:
+                return self._accept(best)
+            self._search_ends_at = now + SEARCH_SECONDS
+        if self._left and (best.is_outdated or now < self._search_ends_at):
+            self.address, self.request = self._left.pop(0), self.request.without_wait()
+            return None
+        self._memory.next_search_at = now + SEARCH_PAUSE_SECONDS
+        return self._accept(best)
+
+    def _fail_over(self, outcome: Response | Unreachable) -> Response | None:
+        may_repeat = self.request.repeatable or _has_changed_nothing(outcome)
         if self._left:
             self.address = self._left.pop(0)
             if may_repeat:
@@ -77,6 +182,19 @@ class Failover:
             errors.append((address or ("", 0), outcome))
         detail = "; ".join(f"{host}:{port}: {error}" for (host, port), error in errors)
         raise Unreachable(detail, perhaps_done=any(error.perhaps_done for _, error in errors))
+
+
+def _outdated_response(path: str) -> Response:
+    """In the form of a server's refusal, which every caller can report."""
+    _, _, _, application, _, name = path.split("/")
+    document = {
+        "type": f"urn:holdfast:problem:{Outdated.name}",
+        "title": "the servers have only an older value",
+        "status": 503,
+        "detail": f"this reader has got a newer value of {application}/{name} than any server that answers has now",
+        "next": "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`",
+    }
+    return Response(503, {}, json.dumps(document).encode())
 
 
 def _has_changed_nothing(outcome: Response | Unreachable) -> bool:

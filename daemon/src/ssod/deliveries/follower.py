@@ -7,13 +7,13 @@ from urllib.parse import urlencode
 
 import msgspec
 
-from ssod.client import Config, ConfigNotFound, HoldfastError, Problem, Unavailable
+from ssod.client import Config, ConfigNotFound, HoldfastError, Outdated, Problem, Unavailable
 from ssod.client.exchange import Request
 from ssod.deliveries.template import ConfigName
 from ssod.remote import RemoteClient
 from ssod.schemas.applications import Watched
 
-# A server that has lost its database learns of no change. Its answer after this time says so, and the next server is asked.
+# A server that has lost its database answers sooner, and says that changes may be missing. The next read then asks the others.
 LONG_POLL_SECONDS = 30
 # The pauses after failed attempts double from the first to the second (seconds).
 MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.5, 8.0
@@ -56,6 +56,8 @@ class Follower:
         self._names = names
         self._publish = publish
         self._pause = MIN_RETRY_SECONDS
+        # Nothing announces that a server with a newer value is back. So these are read again after each long poll.
+        self._outdated: set[str] = set()
 
     def run(self) -> NoReturn:
         while True:
@@ -75,12 +77,8 @@ class Follower:
 
     def _follow(self) -> None:
         """Returns if changes may have been missed, for example because another server has answered."""
-        for servers_left in reversed(range(len(self._client.servers))):
-            cursor = self._watch(None).cursor  # before the read, so that no change falls between the two
-            is_current = self._read(self._names)
-            if is_current or not servers_left:
-                break
-            self._client.move_to_next_server()
+        cursor = self._watch(None).cursor  # before the read, so that no change falls between the two
+        self.read(self._names)
         self._pause = MIN_RETRY_SECONDS
         while not (answer := self._watch(cursor)).lost:
             cursor = answer.cursor
@@ -88,21 +86,23 @@ class Follower:
             changed = {
                 each.name if each.kind == "config" else "" for each in answer.changes if each.kind in ("config", "application")
             }
-            if not self._read([name for name in self._names if name in changed or "" in changed]):
-                return
+            self.read([name for name in self._names if name in changed or "" in changed])
 
     def _watch(self, cursor: str | None) -> Watched:
         request = watch_request(self._application, cursor)
         return request.parse(self._client.send(request, 0 if cursor is None else LONG_POLL_SECONDS))
 
-    def _read(self, names: Collection[str]) -> bool:
-        """Publish these configurations together. Returns False if the server has only its local copy."""
+    def read(self, names: Collection[str]) -> None:
+        """Publish these configurations together."""
         readings: Readings = {}
-        for name in (ConfigName(self._application, each) for each in names):
+        for name in (ConfigName(self._application, each) for each in sorted({*names, *self._outdated})):
+            self._outdated.discard(name.name)
             try:
                 readings[name] = self._client.get_config(*name)
             except ConfigNotFound:
                 readings[name] = name.describe_absence()
+            except Outdated as error:
+                readings[name] = describe_error(error)
+                self._outdated.add(name.name)
         if readings:
             self._publish(readings)
-        return not any(isinstance(each, Config) and each.cached_at for each in readings.values())

@@ -10,11 +10,13 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import NoReturn
 
+from ssod.client.exchange import api_path
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.follower import Follower
 from ssod.deliveries.plan import Plan, Verb
 from ssod.deliveries.service import ActionResult, DeliveryService, Event
+from ssod.deliveries.template import ConfigName
 from ssod.remote import ClientConfig, RemoteClient
 from ssod.system.memory import protect_memory
 from ssod.system.sd_notify import SystemdNotifier
@@ -62,7 +64,11 @@ def run_service(plan: Plan, config: ClientConfig) -> NoReturn:
     service = DeliveryService(plan, host)
     for application in {each.application for each in service.configs}:
         names = sorted(each.name for each in service.configs if each.application == application)
-        host.start_thread(Follower(RemoteClient(config), application, names, host.events.put).run)
+        client = RemoteClient(config)
+        for name in names:
+            if (position := service.delivered_position(ConfigName(application, name))) is not None:
+                client.memory.accept(api_path("applications", application, "config", name), position)
+        host.start_thread(Follower(client, application, names, host.events.put).run)
     notifier.report_ready(f"deliveries: {len(plan.deliveries)}")
     while True:
         with suppress(queue.Empty):

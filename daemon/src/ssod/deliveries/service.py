@@ -8,7 +8,10 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple, Protocol
 
+from msgspec.structs import replace
+
 from ssod.client import Config
+from ssod.client.rank import Position
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.files import read_stamp
 from ssod.deliveries.follower import Outage, Readings
@@ -63,7 +66,7 @@ class DeliveryService:
         self._running: set[str] = set()
         before = read_state(plan.state_file)
         records = {name: before.deliveries.get(name, DeliveryRecord()) for name in self._templates}
-        self._records = {name: DeliveryRecord(each.versions, each.stamp, incoming=each.incoming) for name, each in records.items()}
+        self._records = {name: replace(each, problem="", is_checked=False) for name, each in records.items()}
         self._pending: dict[str, PendingAction] = {}
         for unit in before.pending.keys() & {each.action.unit for each in plan.deliveries if each.action}:
             self._pending[unit] = before.pending[unit]
@@ -73,6 +76,14 @@ class DeliveryService:
     @property
     def configs(self) -> set[ConfigName]:
         return {config for template in self._templates.values() for config in template.configs}
+
+    def delivered_position(self, config: ConfigName) -> Position | None:
+        """The newest that a file may have. No server may take it back, even after a restart of this service."""
+        name, records = str(config), self._records.values()
+        version = max((each.get(name, 0) for record in records for each in (record.versions, record.incoming)), default=0)
+        return (
+            Position(version, max((each.ranks[name] for each in records if name in each.ranks), default=None)) if version else None
+        )
 
     def seconds_until_due(self) -> float:
         times = (due for unit, due in self._due.items() if unit not in self._running)
@@ -90,9 +101,8 @@ class DeliveryService:
             if self._outage:
                 self._host.log("a server answers again")
             self._outage = ""
-            accepted = {name: reading for name, reading in event.items() if not self._is_outdated(name, reading)}
-            self._readings |= accepted
-            self._deliver_all(lambda delivery: not accepted.keys().isdisjoint(self._templates[delivery.name].configs))
+            self._readings |= event
+            self._deliver_all(lambda delivery: not event.keys().isdisjoint(self._templates[delivery.name].configs))
 
     def run_due_work(self) -> None:
         """Raises SandboxOutdated."""
@@ -111,14 +121,6 @@ class DeliveryService:
     def _needs_repair(self, delivery: Delivery) -> bool:
         record = self._records[delivery.name]
         return bool(record.problem) or record.stamp != read_stamp(delivery.dest)
-
-    def _is_outdated(self, name: ConfigName, reading: Config | str) -> bool:
-        """A local copy must not bring an older version back. The database may, because somebody may have restored it."""
-        if isinstance(reading, str) or reading.cached_at is None:
-            return False
-        known = self._readings.get(name)
-        delivered = (each.get(str(name), 0) for record in self._records.values() for each in (record.versions, record.incoming))
-        return reading.version < max([known.version if isinstance(known, Config) else 0, *delivered])
 
     def _deliver_all(self, is_wanted: Callable[[Delivery], bool]) -> None:
         deliveries = [each for each in self._plan.deliveries if is_wanted(each)]
@@ -144,16 +146,17 @@ class DeliveryService:
             return
         content = template.render({name: config.properties for name, config in configs.items()})
         versions = {str(name): config.version for name, config in configs.items()}
-        is_changed = self._writers[delivery.name].write(content, partial(self._record_replacement, delivery, versions))
-        record.versions, record.incoming = versions, {}
+        ranks = {str(name): config.rank for name, config in configs.items() if config.rank is not None}
+        is_changed = self._writers[delivery.name].write(content, partial(self._record_replacement, delivery, versions, ranks))
+        record.versions, record.incoming, record.ranks = versions, {}, ranks
         record.stamp, record.problem, record.is_checked = read_stamp(delivery.dest), "", True
         if is_changed:
             self._host.log(f"{delivery.name} has " + ", ".join(f"{name} version {each}" for name, each in record.versions.items()))
 
-    def _record_replacement(self, delivery: Delivery, versions: dict[str, int]) -> None:
+    def _record_replacement(self, delivery: Delivery, versions: dict[str, int], ranks: dict[str, tuple[int, int]]) -> None:
         """Record the versions and the pending action. Raises OSError. Then the file is not replaced."""
         action, record = delivery.action, self._records[delivery.name]
-        record.incoming = versions
+        record.incoming, record.ranks = versions, ranks
         if action is None:
             self._save()
             return

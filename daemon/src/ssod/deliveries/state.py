@@ -13,7 +13,7 @@ from ssod.system.disk import sync_name
 class DeliveryRecord(msgspec.Struct):
     """`versions` are those in the file, by `application/configuration`. `is_checked`: the running service has compared the file
     with the values of a server. `stamp` changes if somebody else touches the file. `incoming` are the versions that the file
-    may have, if the service was killed while it replaced the file.
+    may have, if the service was killed while it replaced the file. `ranks` are those of the newer of the two (client/rank.py).
     """
 
     versions: dict[str, int] = {}
@@ -21,6 +21,7 @@ class DeliveryRecord(msgspec.Struct):
     problem: str = ""
     is_checked: bool = False
     incoming: dict[str, int] = {}
+    ranks: dict[str, tuple[int, int]] = {}
 
 
 class PendingAction(msgspec.Struct):

@@ -12,6 +12,7 @@ import http.server
 import json
 import os
 import pathlib
+import runpy
 import socket
 import ssl
 import subprocess
@@ -28,7 +29,9 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import find_certificate_files, load_tls_context
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import FailureLog, list_endpoints
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import list_endpoints
+
+SHARED = runpy.run_path(str(pathlib.Path(__file__).resolve().parents[4] / "daemon/tests/support/reader_cases.py"))
 
 
 class Site:
@@ -79,11 +82,19 @@ class Site:
         self.hostvars[name] = {"ansible_host": "127.0.0.1", "sso_address": f"127.0.0.1:{listener.getsockname()[1]}"}
         return listener
 
+    def add_scripted_server(self, answers: list[dict[str, t.Any]]) -> None:
+        name, context = f"m{len(self.hostvars)}", ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*self._issue(name))
+        self.hostvars[name] = {"ansible_host": "127.0.0.1", "sso_port": SHARED["serve_answers"](self._stack, context, answers, len(self.hostvars))}
+
     def read(self) -> str:
+        return self.reader().get("any")["detail"]
+
+    def reader(self) -> RemoteReader:
         """As a new worker does, which shares only the directory with the others."""
         context = load_tls_context(find_certificate_files(str(self.root), None, None, {}.get), self.files)
         endpoints = list_endpoints([], {"all": list(self.hostvars), "sso_servers": list(self.hostvars)}, self.hostvars)
-        return RemoteReader(context, endpoints, FailureLog(str(self.root))).get("any")["detail"]
+        return RemoteReader(context, endpoints, str(self.root))
 
 
 @pytest.fixture
@@ -98,6 +109,29 @@ def test_only_the_first_lookup_asks_the_servers_that_fail(site: Site) -> None:
     site.add_server("s1", 200)
     assert [site.read(), site.read()] == ["s1 says 200"] * 2
     assert site.asked == ["m2", "s1", "s1"]
+    frozen.accept()[0].close()
+    with pytest.raises(BlockingIOError):
+        frozen.accept()
+
+
+@pytest.mark.parametrize("case", SHARED["CASES"])
+def test_lookups_follow_the_rule_of_all_readers(site: Site, case: str) -> None:
+    steps, answers = SHARED["CASES"][case], list[dict[str, t.Any]]()
+    for _answer in steps[0]["servers"]:
+        site.add_scripted_server(answers)
+    for step in steps:
+        answers[:] = step["servers"]
+        try:
+            got = site.reader().get("applications", "app", "config", "db")["properties"]["password"]
+        except SsodError as error:
+            got = getattr(error, "status", error.problem)
+        assert got == step["gets"]
+
+
+def test_play_waits_only_once_for_a_dead_server_while_no_server_has_the_database(site: Site) -> None:
+    site.add_scripted_server([{"value": "1", "rank": [1, 1], "offline": True}])
+    frozen = site.add_frozen_server("dead")
+    assert [site.reader().get("applications", "app", "config", name)["version"] for name in "ab"] == [1, 1]
     frozen.accept()[0].close()
     with pytest.raises(BlockingIOError):
         frozen.accept()

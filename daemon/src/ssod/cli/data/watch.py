@@ -8,6 +8,7 @@ from functools import partial
 from typing import TypeVar
 
 import typer
+from msgspec.structs import asdict
 
 from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import ProblemError, SsodUnreachable, UsageError
@@ -30,6 +31,8 @@ Version = tuple[str | None, int] | None
 
 def watch(context: typer.Context, application: str, name: str) -> None:
     """Report each change of a configuration until interrupted. With `-- PROGRAM`, run that program at each change."""
+    from ssod.client.rank import Position, advance, is_older
+
     program: list[str] = context.meta[PROGRAM_ARGV_CONTEXT_KEY]
     client = get_session(context).client
     path = api_path("applications", application, "config", name)
@@ -37,13 +40,19 @@ def watch(context: typer.Context, application: str, name: str) -> None:
     # Refuse a missing configuration, so that nobody waits for a misspelled name.
     first = retry_during_startup(client, partial(client.get, path, Config)).document
     last_version: Version = (first.updated_at, first.version)
+    seen = Position.of(asdict(first))
     _print_flushed(f"{application}/{name}, version {first.version}: watching")
     while True:
         response = _retry_until_available(partial(_poll_application_changes, client, application, cursor))
         cursor = response.cursor
         if not response.lost and not any(change.name in ("", name) for change in response.changes if change.kind == "config"):
             continue
-        version = _retry_until_available(partial(_fetch_config_version, client, path))
+        config = _retry_until_available(partial(client.get_or_none, path, Config, "config-not-found"))
+        if config is not None:
+            if is_older(position := Position.of(asdict(config)), seen, is_cached=config.cached_at is not None):
+                continue
+            seen = advance(seen, position)
+        version = (config.updated_at, config.version) if config else None
         if version == last_version:
             continue
         last_version = version
@@ -60,11 +69,6 @@ def _print_flushed(line: str) -> None:
 def _poll_application_changes(client: SsodClient, application: str, cursor: str | None) -> Watched:
     query = {"application": application} | ({"after": cursor, "wait": str(LONG_POLL_SECONDS)} if cursor is not None else {})
     return client.get(api_path("watch", query=query), Watched).document
-
-
-def _fetch_config_version(client: SsodClient, path: str) -> Version:
-    config = client.get_or_none(path, Config, "config-not-found")
-    return (config.updated_at, config.version) if config else None
 
 
 def _retry_until_available(request: Callable[[], T]) -> T:
