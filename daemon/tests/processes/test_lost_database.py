@@ -95,7 +95,7 @@ def test_database_with_data_is_replaced_only_after_it_is_saved(fleet: Callable[.
         assert done.returncode == 0, done.stderr
         epoch = m1.ok("GET", "/v1/status")["environment"]["epoch"]
         wait_for(lambda epoch=epoch: (m1.status()["mastership"], m1.status()["epoch"]) == ("active", epoch), "m1 stays the master")
-        assert ssoctl("database", "repair", server=m1).returncode == 0
+        assert ssoctl("database", "repair", "--newer-rows", "keep", server=m1).returncode == 0
         wait_for_password(s1, password)
         wait_for(lambda: s1.status()["can_encrypt"], "s1 encrypts again")
 

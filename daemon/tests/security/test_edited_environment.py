@@ -213,7 +213,7 @@ def test_restored_database_brings_back_no_right_and_the_repair_accepts_only_its_
         assert (working(server), old_password(server)) == ([], False)
         assert {app.row, f"config {app.name}/in", forged.row} <= reported_rows(server).keys()
 
-    m1.ok("POST", "/v1/master/repair", {})
+    m1.ok("POST", "/v1/master/repair", {"newer_rows": "keep"})
     scene.show_everywhere(old_password)
     scene.settle()
     assert [working(server) for server in scene.fleet.servers] == [[], [], ["forged"]]

@@ -175,11 +175,14 @@ def change_mappings_without_their_credentials(scene: Scene, applications: list[A
 
 def add_a_user_to_applications(scene: Scene, applications: list[App]) -> None:
     """Read each application, and write it back with one more user."""
+    refused = 0
     for app in applications:
         shown = scene.m1.ok("GET", app.path)
         kept = {name: shown[name] for name in ("description", "contact", "administrators", "fields")}
         status, _ = scene.m1.call("PUT", app.path, kept | {"users": [*shown["users"], "group:new"]})
-        assert status == (422 if shown["type"] == "host_group" else 200)
+        refused += status == 409
+        assert status in {409, 422 if shown["type"] == "host_group" else 200}
+    assert refused == scene.fleet.url.startswith("postgresql")  # a local copy has a later application with the name of one
 
 
 def write_applications_without_optional_settings(scene: Scene, applications: list[App]) -> None:

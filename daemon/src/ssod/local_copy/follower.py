@@ -9,7 +9,7 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, RowState, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, parse_destruction_key
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.db.signing import tables
@@ -46,6 +46,14 @@ def _with_bases(rows: Sequence[RowId]) -> list[RowId]:
     """An activation moves a value from NAME.next to NAME. So the copy reads NAME first, in the same transaction."""
     pairs = ((row._replace(key=(row.key[0], row.key[-1].removesuffix(PENDING_SUFFIX))), row) for row in rows)
     return list(dict.fromkeys(itertools.chain.from_iterable(pairs) if rows[0].table == tables.CONFIGS.name else rows))
+
+
+def _is_confirmed(before: Known, after: Known) -> bool:
+    """Whether the database has the newest row that this server knew. The caches then keep it, because the copy may be incomplete."""
+    newest, mirror = max(before.states, key=lambda each: each.order, default=None), after.mirror
+    if newest is None or mirror is None or after.lost or newest.is_lost:
+        return False
+    return (newest.order, newest.identity) == (mirror.order, mirror.identity)
 
 
 class CopyFollower(ServiceBase):
@@ -228,8 +236,11 @@ class CopyFollower(ServiceBase):
                 remaining[:ROWS_PER_PAGE] = [row for row in remaining[:ROWS_PER_PAGE] if row not in read]
                 if applied.changed and announced:  # the copy's time must not be before a change that it has
                     self._stamp_due = float("-inf")
+                missed = [
+                    row for row in applied.changed if row not in announced and not _is_confirmed(known[row], after[row].known)
+                ]
                 with self._pending.ignoring_changes():  # the caches have missed these changes too
-                    self._feed.invalidate([each for row in applied.changed if row not in announced and (each := change_of(row))])
+                    self._feed.invalidate(list(filter(None, map(change_of, missed))))
                 self._pending.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
                 if keyring is not None and applied.key_ids - {keyring.current.id}:
                     self._pending.request_check()
