@@ -319,6 +319,7 @@ class ApplicationNotFound(NotFound):
 
 class ConfigNotFound(NotFound):
     problem, title = "config-not-found", "no such configuration"
+    is_provisional = False  # another server may have it
     default_next_step = "list those that exist with `ssoctl config list APPLICATION`"
 
 

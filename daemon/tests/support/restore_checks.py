@@ -23,6 +23,7 @@ from ssod.core.rights import RowId
 from ssod.errors import NotFound, Rejected, SsodError
 
 NAMES, PENDING, EXTRA, ROLE = ("a", "b"), "a.next", "extra", "sso_auditor"
+PROVISIONAL = {"holdfast-provisional": "true"}
 Content = tuple[str, ...]
 
 
@@ -174,12 +175,12 @@ class Checks:
     async def _answer(self, name: str, user: str, key: str) -> Response:
         if name not in self.site.running:
             return Response(503, {}, b"")
-        provisional = {"holdfast-provisional": "true"} if not self.has_database(name) else {}
         try:
-            found = await self.site[name].configs.get(caller(user), "store", key, reveal=True)
+            found = await self.site[name].configs.get_response(caller(user), "store", key, (), encode_config_answer, reveal=True)
         except SsodError as error:
-            return Response(error.status, provisional, problem_response(error, "t").body)
-        return Response(200, provisional, encode_config_answer(found))
+            is_provisional = not self.has_database(name) or getattr(error, "is_provisional", False)
+            return Response(error.status, PROVISIONAL if is_provisional else {}, problem_response(error, "t").body)
+        return Response(200, PROVISIONAL if found.is_provisional else {}, found.body or b"")
 
     async def _check_reader(self, key: str) -> None:
         """The client's own choice of a server and of an answer."""
@@ -203,7 +204,7 @@ class Checks:
             is_informed = oracle.servers[other].era == oracle.era
             if (
                 (theirs := states_of(answer))
-                and self.has_database(other)
+                and not answer.headers
                 and is_informed
                 and (theirs[0].step >= had or era < oracle.decided_era)
             ):

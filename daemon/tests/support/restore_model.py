@@ -100,7 +100,7 @@ class Model:
         self._rotations = self._rotations_in_database = 0
         # Contents that several versions have.
         self._copied: set[tuple[str, ...] | None] = set()
-        self._has_removed_field = False
+        self._has_removed_field = self._has_restored = False
         self._expiries = 0
 
     async def begin(self) -> None:
@@ -189,9 +189,21 @@ class Model:
             builds_on
         )
         is_blocked = is_blocked or any(oracle.is_destroyed(each) for key in builds_on if (each := oracle.branch.live(key)))
+        if name == "s1":  # the master tells it of the losses
+            newer |= {
+                state: each
+                for key in builds_on
+                for state, each in self._newer("m1", key).items()
+                if state.owner == owner and each.first == oracle.era
+            }
+            is_blocked = is_blocked or bool(self._undecided() and builds_on)
         must_fail = any(state.content and oracle.is_intact(state, each) for state, each in newer.items())
         must_fail = must_fail and all(state.content for state in newer)
         await self._attempt(work, {*also, *["RowNotTrusted"] * bool(newer or is_blocked)}, must_fail=must_fail)
+
+    def _undecided(self) -> list[str]:
+        """The refusal of work on the history, which may lack what the copies have."""
+        return ["RowNotTrusted"] * (self._has_restored or self.checks.has_forged)
 
     def _record(self, name: str, *states: State) -> None:
         self.oracle.record(*states)
@@ -244,7 +256,9 @@ class Model:
         if last is None or last.content is not None or last.owner != owner:
             raise Impossible
         gone = ["VersionNotFound", "RollbackRefused"] * bool(self.oracle.destroyed or self.oracle.era or self.checks.has_forged)
-        await self._change(name, self.site[name].history.undelete(ADMIN, config(key), dry_run=False), (), gone)
+        await self._change(
+            name, self.site[name].history.undelete(ADMIN, config(key), dry_run=False), (), [*gone, *self._undecided()]
+        )
         content = content_of(await self.checks.read_stored(name, key))
         self._copied |= {content} if self._has_removed_field or self.oracle.era else set()
         self._record(name, self._state(key, content))
@@ -258,7 +272,7 @@ class Model:
             raise Impossible
         content = self.random.choice(choices[-2:])
         numbers = [number for number, each in versions.items() if each == content]
-        await self._change(name, self.site[name].history.destroy(ADMIN, config(key), numbers, dry_run=False))
+        await self._change(name, self.site[name].history.destroy(ADMIN, config(key), numbers, dry_run=False), (), self._undecided())
         self.oracle.destroyed[key, content] = self._withdraw(name, ())
         self.checks.destroyed_in_era[key, content] = self.oracle.era
 
@@ -347,7 +361,9 @@ class Model:
         before, staged = oracle.branch.live(DEFINITION), oracle.branch.live(PENDING)
         if before is not None and self._kept_users(before) != sorted(before.users):
             raise Impossible
-        await self._attempt(roll_back(self.site[name], "store", self.random.choice(self._marks)), ["RollbackRefused"])
+        await self._attempt(
+            roll_back(self.site[name], "store", self.random.choice(self._marks)), ["RollbackRefused", *self._undecided()]
+        )
         found = await self.checks.read_definition(name)
         assert found is not None
         if before is not None and before.owner != found.owner:
@@ -409,6 +425,7 @@ class Model:
             raise Impossible
         dump = dump or self.random.choice(self.dumps)
         self.site.replace_database(dump.snapshot)
+        self._has_restored = True
         self.oracle.branch, self._marks, self._rotations_in_database = dump.branch, dump.marks, dump.rotations
 
     async def lose_last_commit(self) -> None:
@@ -441,6 +458,8 @@ class Model:
             assert self.checks.read_all_data() == before, "a second repair has changed the data"
         elif choice is None and (result.newer.rows or result.newer.skipped or result.newer.deleted):
             return
+        is_whole = len([name for name in self.checks.connected() if self.checks.has_database(name)]) == len(oracle.servers)
+        self._has_restored &= not (is_whole and (choice == "discard" or (choice == "restore" and not result.newer.skipped)))
         oracle.decide(choice)
         oracle.servers["m1"].era = oracle.era
 

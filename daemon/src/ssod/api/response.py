@@ -9,7 +9,7 @@ from ssod.schemas.base import Problem
 
 PROBLEM_URN_PREFIX = "urn:holdfast:problem:"
 
-# The server has answered without the database, so the caller should first ask the other servers.
+# The server lacks the database, or a value that the database has lost. So the caller should first ask the other servers.
 PROVISIONAL_HEADER = b"holdfast-provisional", b"true"
 
 _PROBLEM_CONTENT_TYPE = b"application/problem+json"

@@ -49,7 +49,7 @@ class DecryptedConfig(NamedTuple):
 
 
 class ConfigResponse(msgspec.Struct, frozen=True):
-    """`body` is None if the caller already has this answer. `is_provisional`: this server could not ask the database."""
+    """`body` is None if the caller already has this answer. `is_provisional`: another server may have a newer one."""
 
     etag: str
     body: bytes | None
@@ -158,7 +158,11 @@ class ConfigReader(ServiceBase):
             return _CachedConfig(opened.record, {}, opened.state), as_of
 
         key = _cache_key(application, name)
-        cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        try:
+            cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        except ConfigNotFound as error:
+            error.is_provisional = self._may_be_outdated(application, None)
+            raise
         if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
             self._cache.invalidate(Change("config", application.name, name))
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
@@ -168,6 +172,13 @@ class ConfigReader(ServiceBase):
         if envelopes is not cached.record.envelopes:
             cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
         return _ReadConfig(cached, cached_at, plaintexts)
+
+    def _may_be_outdated(self, application: Application, cached: _CachedConfig | None) -> bool:
+        """Whether another server may serve a newer value, which the database has lost."""
+        if not (rank := self._node.rights.find_unknown_loss(application.name)):
+            return False
+        is_older = cached is None or (cached.lost_at is None and cached.state is not None and cached.state.stamp < rank)
+        return is_older and rank >= self._node.rights.decisions.generation
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
@@ -188,7 +199,7 @@ class ConfigReader(ServiceBase):
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
         sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
-        if sealed is None or sealed.application is not application:
+        if sealed is None or sealed.application is not application or self._may_be_outdated(application, cached):
             return None
         keyring = self._node.keyring_for_decryption()
         if sealed.keyring is not keyring:
@@ -219,8 +230,9 @@ class ConfigReader(ServiceBase):
         read = await self._read_through_cache(application, name)
         cached = read.cached
         etag = _config_etag(application, cached.record, reveal=reveal)
+        is_provisional = read.cached_at is not None or self._may_be_outdated(application, cached)
         if etag in client_etags:
-            return ConfigResponse(etag, None, read.cached_at is not None)
+            return ConfigResponse(etag, None, is_provisional)
         config = self._audit_and_decrypt(permit, application, read, reveal=reveal)
         body = serialize(config)
         keyring = self._node.keyring_for_decryption()
@@ -229,7 +241,7 @@ class ConfigReader(ServiceBase):
             before = cached.responses.get(reveal)
             cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)
             self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
-        return ConfigResponse(etag, body, read.cached_at is not None)
+        return ConfigResponse(etag, body, is_provisional)
 
     async def current_version(self, call: Call, application_name: str, name: str, wanted: int) -> int:
         """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""

@@ -139,7 +139,7 @@ class ConfigRepository(Repository):
         signer, found = self._database.new_signer(), entries_from_rows("config", self._read(keys))
         rows = {key: RowId(CONFIGS.name, key) for key in keys}
         stored_rows = {row: found[key].row if key in found else None for key, row in rows.items()}
-        newer = signer.recall(None, CONFIGS, stored_rows) if asks_copy or signer.lost_rows.is_likely else {}
+        newer = signer.recall(None, CONFIGS, stored_rows) if asks_copy or signer.may_have_newer(key[0] for key in keys) else {}
 
         def open_config(stored: StoredEntry | None, lost: RowState | None) -> OpenedConfig | None:
             if lost is not None and lost.row is not None and signer.is_served(lost):
@@ -147,7 +147,8 @@ class ConfigRepository(Repository):
             if stored is None:
                 return None
             plaintexts = signer.decrypt_values(CONFIGS, *stored)
-            if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts):
+            may_be_outdated = lost is not None and lost.row is None and lost.stamp >= signer.decisions.generation
+            if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts) or ("outdated" if may_be_outdated else None):
                 return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {}, has_newer=lost is not None)
             return OpenedConfig(config_from_row(*stored), plaintexts, has_newer=lost is not None)
 
@@ -172,6 +173,8 @@ class ConfigRepository(Repository):
             deleted = delete_entries(
                 connection, "config", read_live_application(connection, application), {name: version or None}, author
             )
+            if not deleted and connection.signer.state.find_unknown_loss(application) >= connection.signer.decisions.generation:
+                raise newer_row_error(RowId(CONFIGS.name, (application, name)))
         if not deleted:
             raise config_not_found_error(application, name)
         return deleted[name]

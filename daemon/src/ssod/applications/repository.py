@@ -154,6 +154,13 @@ class ApplicationRepository(Repository):
             served = application_from_verdict(newer.row.columns, connection.signer.inspect(APPLICATIONS, newer.row.columns))
             return served._replace(version=stored.version, rejected=stored.rejected)
 
+    def is_outdated(self, name: str) -> bool:
+        """Whether readers get a definition that the database has lost."""
+        with self._database.read_only_connection() as connection:
+            row = _read_application_row(connection, name)
+            newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
+            return newer is not None and newer.row is not None and connection.signer.is_served(newer)
+
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:
             return count_application_data(connection, name, fields)

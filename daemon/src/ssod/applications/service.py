@@ -172,6 +172,9 @@ class ApplicationService(ServiceBase):
             self._authorizer.authorize(call, "change application users", self._policy.cached_application(name), audit="never")
             raise
 
+    async def is_outdated(self, name: str) -> bool:
+        return await self._executor(self._repository.is_outdated, name)
+
     async def find(self, name: str) -> Application | None:
         try:
             return await self._executor(self._repository.get, name)
@@ -213,6 +216,8 @@ class ApplicationService(ServiceBase):
         self._require_keyring_for_history(application)
         counts = (await self._executor(self._repository.count_data, name)).all
         if not with_data:
+            if self._node.rights.decisions.find_loss(name):
+                raise newer_row_error(RowId("application", (name,)))
             require_empty_application(name, counts)
         if not dry_run:
             permit.audit("delete application", name)

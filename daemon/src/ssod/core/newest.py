@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 from types import MappingProxyType
 from typing import Any, Literal, NamedTuple
 
-from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawals, identity_right, row_right, source_right
+from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawal, Withdrawals, identity_right, row_right, source_right
 from ssod.errors import RowNotTrusted
 
 # What to do with the rows that a copy has and a restored database lacks.
@@ -108,10 +108,24 @@ class Decisions(NamedTuple):
         withdrawal = self.withdrawals.get(right, NEVER_WITHDRAWN)
         return withdrawal.is_active and withdrawal.at >= time
 
+    def find_loss(self, application: str) -> int:
+        """The rank of the newest configuration of this application that only copies have, or 0. `restore` and `discard` end it."""
+        loss = self.withdrawals.get(loss_key(application), NEVER_WITHDRAWN)
+        return loss.at if loss.is_active and loss.at >= self.withdrawals.get(loss_key(""), NEVER_WITHDRAWN).at else 0
+
     def has_destroyed(self, row: RowId, state: RowState) -> bool:
         if row.table != "config" or state.row is None:
             return False
         return self.has_withdrawn(destruction_key(row, state.identity or 0, state.updated_at, len(state.fields)), state.rank)
+
+
+def loss_key(application: str) -> str:
+    return f"lost/{application}"
+
+
+def end_losses(generation: int) -> dict[str, Withdrawal]:
+    """One entry ends them all, also those of which this server has not heard yet."""
+    return {loss_key(""): Withdrawal(generation, False)}
 
 
 def destruction_key(row: RowId, identity: int, updated_at: int, value_count: int) -> str:
@@ -148,7 +162,9 @@ def _of_identity(states: Iterable[RowState], identity: int | None) -> list[RowSt
 
 
 def newer_row_error(row: RowId) -> RowNotTrusted:
-    return RowNotTrusted(f"{row} is refused: the database has lost a newer version, which this server knows", next_step=HINT_DECIDE)
+    return RowNotTrusted(
+        f"{row} is refused: the database has lost a newer version, which a server still has", next_step=HINT_DECIDE
+    )
 
 
 def advance(row: RowId, known: Known, found: Found, decisions: Decisions) -> Known:

@@ -2,7 +2,7 @@
 whenever the servers answer, and however often it runs.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from ssod.core.history import HistoryLimits
@@ -23,8 +23,10 @@ class RowPlan(NamedTuple):
     deletion: RowState | None = None
 
 
-def plan_row(known: Known, limits: HistoryLimits | None = None) -> RowPlan:
-    """`known` has what the database has, and the lost states of all servers. Without `limits`, only the newest row counts."""
+def plan_row(known: Known, limits: HistoryLimits | None = None, fields: Collection[str] = ()) -> RowPlan:
+    """`known` has what the database has, and the lost states of all servers. Without `limits`, only the newest row counts.
+    `fields` are those of the application. Removing another one from a row takes a version.
+    """
     if not known.lost:
         return RowPlan()
     newest, current = max(known.states, key=lambda each: each.order), known.mirror
@@ -37,6 +39,11 @@ def plan_row(known: Known, limits: HistoryLimits | None = None) -> RowPlan:
     last = newer or (current if current is not None and exists else newest)
     # The last step needs a version, unless it is a deletion. The database's row needs one if another row replaces it.
     room = limits.versions - 1 - bool(newer and exists) if last.row is not None else limits.versions * bool(limits.days)
+    if newer is not None and not newer.fields.issubset(fields):
+        if limits.versions <= 1:
+            return RowPlan(unfit=[*older, newer])
+        room -= 1
+    room = max(0, room)
     unfit, older = older[: max(0, len(older) - room)], older[max(0, len(older) - room) :]
     return RowPlan([*older, last] if older or newer else [], newer, older, unfit, deletion)
 

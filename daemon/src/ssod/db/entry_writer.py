@@ -136,7 +136,7 @@ def write_entries(
 def _recall(connection: SigningConnection, kind: EntryKind, basis: WriteBasis) -> dict[EntryKey, RowState]:
     """The newer states that the database has lost. While the environment is locked, nobody waits for the copy's disk in vain."""
     signer = connection.signer
-    if not signer.lost_rows.is_likely:
+    if not signer.may_have_newer({application for application, _ in basis.newest}):
         return {}
     stored = {RowId(kind, key): basis.entries[key].row if key in basis.entries else None for key in basis.newest}
     return {(row.key[0], row.key[1]): each for row, each in signer.recall(connection, ENTRY_TABLES[kind], stored).items()}

@@ -7,7 +7,7 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
-from ssod.core.newest import NewerRowsChoice, next_generation
+from ssod.core.newest import NewerRowsChoice, end_losses, next_generation
 from ssod.db.clock import to_microseconds
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
@@ -132,7 +132,7 @@ class RepairService(ServiceBase):
             if choice is not None or self._may_go_back(newer, has_older_rows=bool(older)):
                 rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
                 if not dry_run:
-                    await self._raise_generation(highest_rank, discards=choice == "discard")
+                    await self._raise_generation(highest_rank, choice)
         if has_losses and not dry_run and not is_restoring:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
@@ -156,14 +156,16 @@ class RepairService(ServiceBase):
         withdrawn = await self._executor(self._rights.repair, self._node.clock.now().utc, dry_run=dry_run)
         return list(map(_describe_withdrawal, withdrawn))
 
-    async def _raise_generation(self, highest_rank: int, *, discards: bool) -> None:
+    async def _raise_generation(self, highest_rank: int, choice: NewerRowsChoice | None) -> None:
         """Make all servers and readers accept the database's rows. One of them may have seen a newer row, so do this even if this
         server has noticed nothing.
         """
         times = highest_rank, to_microseconds(self._node.utc_now()), await self._executor(self._repository.read_time)
         ledger = self._node.ledger
         generation = next_generation(ledger.repairs, times)
-        await self._ledger_sync.publish(Ledger(ledger.environment, repairs=generation, discards=generation * discards))
+        ended = {} if choice == "keep" else end_losses(generation)
+        discards = generation if choice == "discard" else 0
+        await self._ledger_sync.publish(Ledger(ledger.environment, withdrawals=ended, repairs=generation, discards=discards))
 
     async def _write_back_losses(self, permit: Permit) -> None:
         node = self._node

@@ -13,7 +13,9 @@ from ssod.applications.service import ApplicationService
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
+from ssod.core.newest import newer_row_error
 from ssod.core.restore import GAP_IN_HISTORY, target_at_time, target_of_undelete
+from ssod.core.rights import RowId
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, UnitCredential
 from ssod.errors import (
@@ -78,6 +80,9 @@ class ApplicationRollback(ServiceBase):
         is_own = is_own and (await self._executor(self._repository.read_periods, name)).include(time or 0)
         permit = self._authorizer.authorize(call, "change configuration" if is_own else "change application", stored, audit="later")
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
+        decisions = self._node.rights.decisions
+        if decisions.find_loss(name) >= decisions.generation or await self._applications.is_outdated(name):
+            raise newer_row_error(RowId("application", (name,)))
         records = await self._executor(self._repository.list_definition_changes, name)
         if stored is None and not records:
             raise ApplicationNotFound(f"there is no application {name!r}, and no history of one", next_step="see `ssoctl changes`")

@@ -19,7 +19,7 @@ from ssod.core.history import (
 )
 from ssod.core.limits import MAX_HISTORY_VERSIONS
 from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_versions
-from ssod.core.newest import destruction_key
+from ssod.core.newest import Known, choose, destruction_key, newer_row_error
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.db import schema as t
@@ -170,6 +170,18 @@ class HistoryRepository(Repository):
         is_recent = exists().where(_H.application == application, _H.kind == "config", _H.name == _OLD.name, is_in_periods(periods))
         query = select(_OLD.name).filter_by(application=application, kind="config").where(~is_live, is_recent).distinct()
         return sorted(row.name for row in self._database.fetch_all(query))
+
+    def require_nothing_lost(self, application: Application, entry: Entry, *, even_if_decided: bool) -> None:
+        """Raises RowNotTrusted if readers get a state that the history lacks. With `even_if_decided`, also if a copy keeps one."""
+        signer, row = self._database.new_signer(), RowId(entry.kind, entry.key)
+        if entry.kind != "config" or not signer.may_have_newer([application.name]):
+            return
+        known = signer.lost_rows.find(None, ENTRY_TABLES[entry.kind], {row: 0}).get(row, Known())
+        generation, unknown = signer.decisions.generation, signer.state.find_unknown_loss(application.name)
+        served = choose(known, generation, application.identity)
+        is_kept = bool(unknown) or any(each.row is not None and each.identity == application.identity for each in known.lost)
+        if (served is not None and served is not known.mirror) or unknown >= generation or (even_if_decided and is_kept):
+            raise newer_row_error(row)
 
     def mark_old_versions(self, entry: Entry, action: Action, versions: Collection[int], author: Author) -> None:
         """Record that old versions are deleted, or undeleted. Leaves out those that are not stored."""

@@ -80,6 +80,11 @@ class HistoryService(ServiceBase):
         application = await self._policy.load_application(entry.application)
         return self._authorizer.authorize(call, right, application, audit="later"), application
 
+    async def _authorize_change(self, call: Call, entry: Entry, *, destroys: bool = False) -> tuple[Permit, Application]:
+        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        await self._executor(self._repository.require_nothing_lost, application, entry, even_if_decided=destroys)
+        return permit, application
+
     async def _visible_periods(self, permit: Permit, application: Application | None) -> Periods:
         """Only environment-wide roles see the history of another application with the same name."""
         if application is None or self._authorizer.has_right(permit.caller, "read history", None):
@@ -168,7 +173,7 @@ class HistoryService(ServiceBase):
         """Make a new version with the content of the version `to`, or else of the one before the current one."""
 
         async def attempt() -> RestoredEntry:
-            permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+            permit, application = await self._authorize_change(call, entry)
             history = await self._read(permit, application, entry)
             require_expected_version(f"{ENTRY_NOUNS[entry.kind]} {entry}", history.current, if_version)
             if to is None and not history.current:
@@ -198,7 +203,7 @@ class HistoryService(ServiceBase):
         return await self._replanner.run(partial(self._undelete, call, entry, dry_run=dry_run))
 
     async def _undelete(self, call: Call, entry: Entry, *, dry_run: bool) -> RestoredEntry:
-        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        permit, application = await self._authorize_change(call, entry)
         history = await self._read(permit, application, entry)
         if history.current:
             return RestoredEntry(entry.kind, Step(history.entry.name, "none", history.current, 0), history.current)
@@ -251,7 +256,7 @@ class HistoryService(ServiceBase):
         """Remove versions for good, or all if `numbers` is None. Refuses the current version, and one that has never existed. With
         `like_openbao`, it deletes the entry for the former, and ignores the latter.
         """
-        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        permit, application = await self._authorize_change(call, entry, destroys=True)
         history = await self._read(permit, application, entry)
         entry, stored = (
             history.entry,

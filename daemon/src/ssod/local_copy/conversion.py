@@ -94,7 +94,7 @@ def _convert(earlier: Path, header: Header, new: CopyFile) -> None:
 def _with_lost(row: RowId, entry: Entry, kept: RowState | None, *, is_ahead: bool) -> Entry:
     mirror, lost = entry.known.mirror, [kept] if kept is not None else []
     if is_ahead and mirror is not None and row.table not in {tables.SSO_SWITCH.name, tables.SERVERS.name}:
-        mirror, lost = None, [*lost, mirror._replace(is_lost=True)]
+        return Entry(Known(None, (*lost, mirror._replace(is_lost=True))), UNREAD, entry.is_stale)
     return Entry(Known(mirror, tuple(lost)), UNREAD, entry.is_stale)
 
 

@@ -9,6 +9,7 @@ import msgspec
 from sqlalchemy import Connection, func, select, text
 
 from ssod.core.clock_watch import JUMP_TOLERANCE
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, change_records_expire_before
 from ssod.core.newest import Found, Known, Record, RowState, is_replaced, is_same
 from ssod.core.rights import RowId
 from ssod.db import schema as t
@@ -101,10 +102,17 @@ def _search_history(connection: SigningConnection, row: RowId, states: Sequence[
     oldest = connection.execute(records.order_by(_H.version, _H.at).limit(1)).first()
     if oldest is None:
         return found
-    is_trimmed = oldest.action != "delete"
-    expired = [each for each in states if is_trimmed and not each.is_lost and 0 < each.record.version <= oldest.replaced]
+    now = read_database_microseconds(connection)
+
+    def has_expired(state: RowState) -> bool:
+        # A write or a deletion may continue the numbers of a lost row. Records expire only after some weeks.
+        is_old = state.stamp < change_records_expire_before(DEFAULT_HISTORY_LIMITS, now)
+        highest = oldest.replaced if oldest.action != "delete" or is_old else 0
+        return not state.is_lost and 0 < state.record.version <= max(highest, oldest.version - 1 if is_old else 0)
+
+    expired = list(filter(has_expired, states))
     # The master moves the records that were made while the clock was ahead (history/future_times.py).
-    future = read_database_microseconds(connection) + JUMP_TOLERANCE * 1_000_000
+    future = now + JUMP_TOLERANCE * 1_000_000
     versions = (
         set(connection.scalars(records.with_only_columns(_H.version))) if any(each.record.at > future for each in states) else ()
     )

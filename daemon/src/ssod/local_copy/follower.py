@@ -9,15 +9,15 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, Known, RowState, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, find_newer, loss_key, parse_destruction_key
 from ssod.core.pending import PENDING_SUFFIX
-from ssod.core.rights import RowId
+from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawal
 from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import DatabaseUnavailable
 from ssod.local_copy.copy import CopyFailed, LocalCopy
-from ssod.local_copy.file import shred_copies
+from ssod.local_copy.file import Entry, shred_copies
 from ssod.local_copy.pending import Scope, change_of
 from ssod.local_copy.rows import COPIED_TABLES, group_by_table
 from ssod.local_copy.source import CopySource
@@ -49,7 +49,7 @@ def _with_bases(rows: Sequence[RowId]) -> list[RowId]:
 
 
 def _is_confirmed(before: Known, after: Known) -> bool:
-    """Whether the database has the newest row that this server knew. The caches then keep it, because the copy may be incomplete."""
+    """Whether the database has the newest row that this server knew. The caches then keep it: the copy may be incomplete."""
     newest, mirror = max(before.states, key=lambda each: each.order, default=None), after.mirror
     if newest is None or mirror is None or after.lost or newest.is_lost:
         return False
@@ -241,12 +241,24 @@ class CopyFollower(ServiceBase):
                 ]
                 with self._pending.ignoring_changes():  # the caches have missed these changes too
                     self._feed.invalidate(list(filter(None, map(change_of, missed))))
+                self._publish_losses(table, after, decisions)
                 self._pending.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
                 if keyring is not None and applied.key_ids - {keyring.current.id}:
                     self._pending.request_check()
                 await self._read_rows(applied.wanted)
         if rows:
             await copy.recount()
+
+    def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
+        """A plain server has only some configurations. So the ledger tells it which applications have lost one."""
+        losses: dict[str, Withdrawal] = {}
+        for row, entry in entries.items() if table is tables.CONFIGS else ():
+            newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
+            if newer is not None and newer.row is not None and newer.is_lost:
+                key = loss_key(row.key[0])
+                losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(newer.rank, True))
+        if losses:
+            self._node.rights.withdraw(self._node.environment_id, losses)
 
     async def _compare(self, scope: Scope) -> AsyncIterator[None]:
         """Yields after each page. The two databases sort differently, so each one lists its own keys."""

@@ -14,7 +14,7 @@ from ssod.db.database import Database
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.state import LostRows
 from ssod.db.signing.tables import SignedTable
-from ssod.local_copy.file import CopyFile, Entry, Stamp
+from ssod.local_copy.file import CopyFile, Entry, Header, Stamp
 from ssod.local_copy.source import is_valid_state, read_found
 from ssod.local_copy.updates import with_recent
 
@@ -24,6 +24,7 @@ MAX_RECENT_ROWS, MAX_RECENT_BYTES = 1000, 32 << 10
 
 class _Copy(Protocol):
     file: CopyFile
+    header: Header | None
 
     @property
     def is_usable(self) -> bool: ...
@@ -47,6 +48,10 @@ class LiveLostRows(LostRows):
     @property
     def is_likely(self) -> bool:
         return self._copy.may_have_lost_rows or bool(self._unnoticed)
+
+    @property
+    def has_all_configs(self) -> bool:
+        return self._copy.header is not None and self._copy.header.has_all_configs
 
     def remember(self, row: RowId, state: RowState) -> None:
         if state.row is None or not self._copy.is_usable or sum(map(len, state.row.values.values())) > MAX_RECENT_BYTES:

@@ -215,7 +215,10 @@ def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], out
     if any(each.row is not None and not is_own(each) for each in known.lost):
         outcome.skipped[row] = "the database does not have its application"
     own = Known(known.mirror if known.mirror is not None and is_own(known.mirror) else None, tuple(filter(is_own, known.lost)))
-    return plan_row(own, owners[row.key[0]].history if own.lost and row.table == tables.CONFIGS.name else None)
+    if not own.lost or row.table != tables.CONFIGS.name:
+        return plan_row(own)
+    owner = owners[row.key[0]]
+    return plan_row(own, owner.history, {each.name for each in owner.fields})
 
 
 def _without_unfit_grants(

@@ -6,6 +6,8 @@ from typing import Any
 from sqlalchemy import Connection, select
 
 from ssod.core.history import UNKNOWN_AUTHOR, Author
+from ssod.core.newest import RowState, newer_row_error
+from ssod.core.rights import RowId, row_right
 from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
 from ssod.db.database import Repository
@@ -66,7 +68,20 @@ def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[Uni
     return [grant_from_row(row._mapping) for row, verdict in verdicts if verdict.grants]
 
 
+def _find_lost(connection: SigningConnection, application: str, unit: str, credential: str) -> RowState | None:
+    """A grant of this application that only the local copy has."""
+    row = RowId(UNIT_GRANTS.name, (unit, credential))
+    lost = connection.signer.recall(connection, UNIT_GRANTS, {row: None}).get(row)
+    return lost if lost is not None and lost.row is not None and lost.row.columns["application"] == application else None
+
+
 class UnitCredentialRepository(Repository):
+    def require_not_lost(self, application: str, unit: str, credential: str) -> None:
+        """Whoever hears that a grant does not exist would not withdraw it. Raises RowNotTrusted."""
+        with self._database.read_only_connection() as connection:
+            if _find_lost(connection, application, unit, credential) is not None:
+                raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
+
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
@@ -107,7 +122,10 @@ class UnitCredentialRepository(Repository):
         with self._database.write_transaction() as connection:
             row = connection.execute(select(t.unit_credential).where(condition)).mappings().one_or_none()
             if row is None:
-                raise _grant_not_found_error(unit, credential)
+                if (lost := _find_lost(connection, application, unit, credential)) is None or lost.row is None:
+                    raise _grant_not_found_error(unit, credential)
+                connection.signer.withdraw([] if dry_run else [row_right(UNIT_GRANTS.row_id(lost.row.columns))], lost.stamp)
+                return grant_from_row(lost.row.columns)
             if not dry_run:
                 history = HistoryWriter(connection, author)
                 add_grant_deletion(history, row)

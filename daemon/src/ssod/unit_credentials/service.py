@@ -70,6 +70,7 @@ class UnitCredentialService(ServiceBase):
         for grant in await self.list_grants(call, application_name, unit=unit, credential=credential):
             if (grant.unit, grant.credential) == (unit, credential):
                 return grant
+        await self._executor(self._repository.require_not_lost, application_name, unit, credential)
         raise UnitCredentialNotFound(f"application {application_name} gives unit {unit} no credential {credential}")
 
     async def put_grant(self, call: Call, grant: UnitCredential, *, dry_run: bool) -> bool:

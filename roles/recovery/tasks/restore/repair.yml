@@ -16,7 +16,9 @@
   delegate_to: "{{ _sso_restored_master }}"
   run_once: true
   register: __sso_written_back
-  changed_when: __sso_written_back.rc == 0 and (__sso_written_back.stdout | from_json).changed
+  changed_when: __sso_written_back.stdout is match('[{]') and (__sso_written_back.stdout | from_json).changed
+  # The report names the rows that were not written back. The servers must work again first.
+  failed_when: __sso_written_back.rc != 0 and 'were not written back' not in __sso_written_back.stderr
 
 - name: Record the result for the report
   ansible.builtin.set_fact:

@@ -50,6 +50,12 @@ def repair(
             ],
             next_step="start a server that has the secret, or restore a backup that has it (docs/runbooks/rolled-back.md)",
         )
+    if newer_rows == "restore" and not dry_run and result.newer is not None and result.newer.skipped:
+        raise CliError(
+            "the local copies have rows that were not written back",
+            conditions=result.newer.skipped,
+            next_step="remove the cause and repeat this, or give them up with --newer-rows discard",
+        )
 
 
 def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_run: bool) -> None:

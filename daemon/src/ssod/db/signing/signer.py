@@ -133,6 +133,9 @@ class RowSigner:
         stamps = {row: self.read_stamp(table, each) for row, each in stored.items()}
         found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
         newer = {row: state for row, known in found.items() if (state := self._find_newer(table, known)) is not None}
+        for row in stamps.keys() - newer.keys() if table.name == "config" else ():
+            if (rank := self.state.find_unknown_loss(row.key[0])) > stamps[row]:  # another server may have a newer one
+                newer[row] = RowState(rank, 0, None, Record(), None)
         self._newer |= newer
         return newer
 
@@ -140,6 +143,10 @@ class RowSigner:
         identity = known.owner if table.values is not None else None
         served = choose(known, self.decisions.generation, identity)
         return find_newer(known, self.decisions.generation, identity) if served is known.mirror or served is None else served
+
+    def may_have_newer(self, applications: Iterable[str]) -> bool:
+        """False if `recall` would almost certainly find no entry of these applications. This does not wait for the copy's disk."""
+        return self.lost_rows.is_likely or any(map(self.decisions.find_loss, applications))
 
     def is_served(self, state: RowState | None) -> bool:
         """Whether readers get this result of `recall` instead of the database's row."""

@@ -1,0 +1,107 @@
+"""Between a restore and the decision, no request succeeds without its effect."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+import pytest
+from history_fixtures import FIELDS, OWNER, USER, config, define, now, roll_back, write
+from offline_fixtures import Site, password, unit_password
+from simulation import ADMIN, Host
+
+from ssod.applications.config_routes import encode_config_answer
+from ssod.core.generation import GenerationRule
+from ssod.db.records import UnitCredential
+from ssod.errors import ConfigNotFound, RowNotTrusted
+
+OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
+
+
+async def lose_changes(site: Site) -> Host:
+    m1 = site["m1"]
+    await write(m1, "db", {"password": "old"})
+    snapshot = site.snapshot()
+    for name in ("db", "made"):
+        await write(m1, name, {"password": "new"})
+    await m1.unit_credentials.put_grant(ADMIN, UnitCredential("app.service", "pw", "store", "other", "password"), dry_run=False)
+    await m1.roles.replace_members(ADMIN, "sso_auditor", ["user:aud"], dry_run=False)
+    await site.catch_up()
+    site.replace_database(snapshot)
+    for _ in range(2):
+        await site.catch_up()
+    return m1
+
+
+async def restore(site: Site) -> list[str]:
+    result = await site["m1"].repair.repair(ADMIN, dry_run=False, newer_rows="restore")
+    await site.catch_up()
+    return result.newer.rows
+
+
+def test_plain_server_builds_on_no_older_row_and_sends_readers_to_the_others(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await lose_changes(site)
+        s1 = site["s1"]
+        for request in (
+            write(s1, "db", {"host": "h"}, merge=True),
+            write(s1, "made", {}, generate={"password": GenerationRule()}),
+            s1.config_writer.delete(OWNER, "store", "made", dry_run=False),
+        ):
+            with pytest.raises(RowNotTrusted):
+                await request
+        assert (await s1.configs.get_response(USER, "store", "db", (), encode_config_answer, reveal=True)).is_provisional
+        with pytest.raises(ConfigNotFound) as missing:
+            await s1.configs.get(USER, "store", "made", reveal=True)
+        assert missing.value.is_provisional
+        await write(s1, "db", {"password": "old"})
+        await site.catch_up()
+        assert await password(site["m2"]) == "old"
+        await restore(site)
+        await write(s1, "made", {"host": "h"}, merge=True)
+        assert await password(s1, "made") == "new"
+
+    on_site(scenario)
+
+
+def test_lost_right_can_be_withdrawn(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = await lose_changes(site)
+        with pytest.raises(RowNotTrusted):
+            await m1.unit_credentials.get_grant(ADMIN, "store", "app.service", "pw")
+        await m1.unit_credentials.delete_grant(ADMIN, "store", "app.service", "pw", dry_run=False)
+        await m1.roles.replace_members(ADMIN, "sso_auditor", [], dry_run=False)
+        assert await restore(site) == ["configuration store/db", "configuration store/made"]
+        assert await unit_password(m1) == "Forbidden"
+
+    on_site(scenario)
+
+
+def test_work_on_the_history_waits_because_that_lacks_the_lost_versions(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = await lose_changes(site)
+        for request in (
+            m1.history.rollback(OWNER, config("db"), 1, None, dry_run=False),
+            m1.history.undelete(OWNER, config("made"), dry_run=False),
+            roll_back(m1, "store", now()),
+            m1.applications.delete(ADMIN, "store", with_data=False, dry_run=False),
+        ):
+            with pytest.raises(RowNotTrusted):
+                await request
+        await m1.config_writer.delete(OWNER, "store", "made", dry_run=False)
+        assert await password(m1, "made") == "ConfigNotFound"
+        with pytest.raises(RowNotTrusted):
+            await m1.history.destroy(OWNER, config("made"), None, dry_run=False)
+
+    on_site(scenario)
+
+
+def test_value_stays_lost_if_neither_the_application_nor_its_history_can_keep_it(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], site.snapshot()
+        await write(m1, "db", {"password": "new", "host": "h"})
+        await site.catch_up()
+        site.replace_database(snapshot)
+        await define(m1, "store", fields=FIELDS[1:], history={"versions": 1})
+        assert (await restore(site), m1.copy.counts.newer) == ([], 1)
+
+    on_site(scenario)
