@@ -175,6 +175,10 @@ def test_nothing_crosses_between_applications_with_the_same_name(on_site: OnSite
         assert [await password(site["m2"], name, bob) for name in ("first", "second")] == ["DatabaseUnavailable", "of bob"]
         await site.bring_database_back()
         await site.start("m1")
+        site.world.network.without_states.add("m2")
+        assert "m2 would erase" in (await repair(site, "restore")).skipped[0]
+        assert (site["m1"].node.ledger.repairs, site.sql("SELECT name FROM config")) == (0, [("first",)])
+        site.world.network.without_states.clear()
         found = await repair(site, "restore")
         assert (len(found.rows), found.skipped) == (2, [])
         assert [await password(site["m1"], name, bob) for name in ("first", "second")] == ["ConfigNotFound", "of bob"]

@@ -27,6 +27,8 @@ PATIENT_CONNECT_TIMEOUT = 5.0
 ANSWER_TIMEOUT = 15.0
 # After an answer without the database, ask the other servers for this long in total, and each one at most this long (seconds).
 SEARCH_SECONDS, SEARCH_ATTEMPT_SECONDS = 2.0, 1.0
+# A server that has failed is left out for the first time, and then gets only the second (seconds). So a play waits long only once.
+SEARCH_PAUSE_SECONDS, RETRY_ATTEMPT_SECONDS = 5.0, 0.3
 
 # The lookups of a task share a connection. The key has the process id, because a worker must not use the connection of its parent.
 _connections: dict[tuple[int, ssl.SSLContext, Address], http.client.HTTPConnection] = {}
@@ -82,10 +84,13 @@ class RemoteReader(SsodClient):
         for endpoint in self._failures.in_order(self._endpoints):
             limits = connect_timeout, ANSWER_TIMEOUT
             if search_ends_at is not None:
-                if (left := search_ends_at - time.monotonic()) <= 0 or self._failures.has(endpoint):
-                    self._failures.record(endpoint)  # so a play waits only once
+                left, failed_ago = search_ends_at - time.monotonic(), self._failures.seconds_since(endpoint)
+                if failed_ago is not None and failed_ago < SEARCH_PAUSE_SECONDS:
                     continue
-                limits = (min(left, SEARCH_ATTEMPT_SECONDS) / 2,) * 2
+                if left <= 0:
+                    self._failures.record(endpoint)  # so the next lookup does not wait for it either
+                    continue
+                limits = (min(left, SEARCH_ATTEMPT_SECONDS if failed_ago is None else RETRY_ATTEMPT_SECONDS) / 2,) * 2
             address = endpoint.find_address()
             if address is not None and address not in tried:
                 tried.add(address)

@@ -14,6 +14,7 @@ import functools
 import hashlib
 import os
 import pathlib
+import time
 import typing as t
 from urllib.parse import urlsplit
 
@@ -97,8 +98,12 @@ class FailureLog:
             self._directory.mkdir(exist_ok=True)
             (self._directory / _file_name(endpoint)).touch()
 
-    def has(self, endpoint: Endpoint) -> bool:
-        return (self._directory / _file_name(endpoint)).exists()
+    def seconds_since(self, endpoint: Endpoint) -> float | None:
+        """None if it has not failed."""
+        try:
+            return time.time() - (self._directory / _file_name(endpoint)).stat().st_mtime
+        except OSError:
+            return None
 
     def in_order(self, endpoints: t.Iterable[Endpoint]) -> list[Endpoint]:
         """Those that have failed come last, and the latest failure at the very end."""

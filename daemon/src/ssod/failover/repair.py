@@ -121,7 +121,8 @@ class RepairService(ServiceBase):
         is_restoring = choice == "restore" and not dry_run
         if is_restoring and has_losses:
             await self._write_back_losses(permit)
-        newer, highest_rank, rows = NewerRows(), 0, []
+        highest_rank: int | None = 0
+        newer, rows = NewerRows(), []
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
         if has_rights and node.settings.may_become_master:
             # Before the generation rises, so that no program gets an older row that a copy can replace.
@@ -129,7 +130,9 @@ class RepairService(ServiceBase):
         if has_rights:
             older = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
             rows = await self._repair_rights(permit, dry_run=dry_run)
-            if choice is not None or self._may_go_back(newer, has_older_rows=bool(older)):
+            if choice in {"keep", "discard"}:
+                highest_rank = highest_rank or 0
+            if highest_rank is not None and (choice is not None or self._may_go_back(newer, has_older_rows=bool(older))):
                 rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
                 if not dry_run:
                     await self._raise_generation(highest_rank, choice)

@@ -18,10 +18,11 @@ from ssod.system.disk import sync_name
 
 FORMAT_1 = "holdfast local copy 1"
 
-# Format 1 has no identities, because all entries belong to the application in the same file.
+# Format 1 has no identities: all entries belong to the application in the same file. The ledger has the deletions of rights.
 _NOTES_OF_FORMAT_1_SQL = """
     INSERT INTO copy_note (name, first, second, is_stale, fingerprint, has_row, has_lost, lost_stamp, stamp, rank, identity, version, at)
-    SELECT name, first, second, state = 'stale', x'', has_row, 0, 0, CASE WHEN has_row THEN newest ELSE deleted_at END, 0,
+    SELECT name, first, second, state = 'stale', x'', has_row, 0, 0,
+      CASE WHEN has_row THEN newest WHEN name IN ('application', 'config', 'mapping') THEN deleted_at ELSE 0 END, 0,
       (SELECT identity FROM owner WHERE owner.name = CASE
         WHEN n.name IN ('application', 'config', 'mapping') THEN n.first
         WHEN n.name = 'unit_credential' THEN (SELECT application FROM main.unit_credential WHERE unit = first AND credential = second)

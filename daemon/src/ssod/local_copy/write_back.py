@@ -6,12 +6,14 @@ import asyncio
 import itertools
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 from ssod.access.authorizer import Permit
 from ssod.common.ports import PeerFailed, PeerTooOld
 from ssod.core.newest import Record, RowState, SignedRow
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
+from ssod.db.records import ServerRecord
 from ssod.db.signing import tables
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
@@ -61,11 +63,11 @@ class WriteBackService(ServiceBase):
         self._repository = repository
         self._comparing = asyncio.Lock()
 
-    async def run(self, permit: Permit, *, dry_run: bool) -> tuple[NewerRows, int]:
+    async def run(self, permit: Permit, *, dry_run: bool) -> tuple[NewerRows, int | None]:
         """With `dry_run`, only list what would be written. Otherwise, this server must be able to encrypt. Also returns the
-        highest rank of a lost row.
+        highest rank of a lost row, or None if the generation must not rise yet.
         """
-        total, silent = Outcome(), list[str]()
+        total, silent, must_wait = Outcome(), list[str](), False
         for table in RESTORED_TABLES:
             claims: _Claims = defaultdict(dict)
             servers = [name for name in sorted(self._node.view.enrolled) if name not in silent]
@@ -76,6 +78,9 @@ class WriteBackService(ServiceBase):
             for batch in _batches(table, list(claims)):
                 offered = await self._fetch_states(table, {row: claims[row] for row in batch}, silent)
                 outcome = await self._executor(self._repository.write, table, offered, None, total.returning)
+                if outcome.moves_data and (earlier := await self._find_earlier_releases(silent)):
+                    problem = f"{', '.join(earlier)} would erase its newer values: upgrade to this release, and repeat this"
+                    outcome, must_wait = Outcome(skipped=dict.fromkeys(batch, problem)), True
                 if outcome.written and not dry_run:
                     self._audit(permit, "restore row", outcome.written)
                     audited = {row: offered[row] for row in outcome.written}
@@ -86,7 +91,22 @@ class WriteBackService(ServiceBase):
         if destroyed and not dry_run:
             self._audit(permit, "destroy version again", list(destroyed))
             destroyed = await self._executor(self._repository.destroy_again, self._author(permit), list(destroyed))
-        return total.describe(destroyed, silent), total.highest_rank
+        return total.describe(destroyed, silent), None if must_wait else total.highest_rank
+
+    async def _find_earlier_releases(self, silent: Sequence[str]) -> list[str]:
+        """A copy of release 0.3.0 takes a change of a row, or of its application's identity, as the end of its own newer row."""
+
+        async def is_earlier(server: ServerRecord) -> bool:
+            with suppress(PeerFailed):
+                await self._list_keys(server.name, tables.APPLICATIONS, None)  # release 0.2.0 has no copy
+                try:
+                    await self._peers.read_copied_states(server, tables.CONFIGS.name, [], COPY_REQUEST_TIMEOUT)
+                except PeerTooOld:
+                    return True
+            return False
+
+        others = [each for name, each in self._node.view.enrolled.items() if name not in {self._node.state.server, *silent}]
+        return [each.name for each, found in zip(others, await asyncio.gather(*map(is_earlier, others)), strict=True) if found]
 
     def _audit(self, permit: Permit, action: str, rows: Sequence[RowId]) -> None:
         key_id = self._node.keyring_for_encryption().current.id.hex()

@@ -40,7 +40,8 @@ def _describe(row: RowId) -> str:
 @dataclass
 class Outcome:
     """`newer` rows become current, each with a remark. `older` ones only enter the history. `returning` are the applications as
-    they are afterwards, by name. The other fields are like those of NewerRows.
+    they are afterwards, by name. With `moves_data`, stored configurations enter the history. The other fields are like
+    those of NewerRows.
     """
 
     newer: dict[RowId, str] = field(default_factory=dict)
@@ -49,6 +50,7 @@ class Outcome:
     deleted: list[RowId] = field(default_factory=list)
     returning: dict[str, Application] = field(default_factory=dict)
     highest_rank: int = 0
+    moves_data: bool = False
 
     @property
     def written(self) -> list[RowId]:
@@ -191,6 +193,7 @@ def _plan_definition(connection: SigningConnection, row: RowId, known: Known, ou
         del outcome.newer[row]
         return None
     outcome.newer[row], outcome.returning[row.key[0]] = change.remark, change.after
+    outcome.moves_data = bool(change.deleting)
     return change
 
 

@@ -137,6 +137,17 @@ def test_play_waits_only_once_for_a_dead_server_while_no_server_has_the_database
         frozen.accept()
 
 
+def test_server_that_has_failed_earlier_in_the_play_is_asked_again(site: Site) -> None:
+    answers: list[dict[str, t.Any]] = [{"value": "1", "rank": [1, 1], "offline": True}, {"status": 503}]
+    for _answer in answers:
+        site.add_scripted_server(answers)
+    assert site.reader().get("applications", "app", "config", "db")["version"] == 1
+    answers[1] = {"value": "2", "rank": [2, 2]}
+    for record in (site.root / "holdfast-failed-servers").iterdir():
+        os.utime(record, (1, 1))
+    assert site.reader().get("applications", "app", "config", "db")["version"] == 2
+
+
 @pytest.mark.parametrize("status", [403, 404])
 def test_refusal_is_final(site: Site, status: int) -> None:
     site.add_server("m1", status)
