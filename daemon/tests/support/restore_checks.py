@@ -113,7 +113,7 @@ class Checks:
         follows_more = False
         users = list(self._users)
         for name in sorted(self.site.running):
-            keys = sorted(self.asked_of_plain_server) if name == "s1" else (*NAMES, PENDING)
+            keys = sorted(self.asked_of_plain_server) if name == "s1" and self.has_database(name) else (*NAMES, PENDING)
             for user in dict.fromkeys(users[:2] + users[-4:]):
                 for key in keys:
                     if await self._check_read(name, user, key) and self.has_database(name):

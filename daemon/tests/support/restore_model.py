@@ -25,41 +25,28 @@ from ssod.pending.repository import ConfigKey
 from ssod.schemas.applications import Field
 
 KEY = ConfigKey("store", "a")
-# How often each step is chosen.
-WEIGHTS = {
-    "write": 12,
-    "merge": 4,
-    "generate": 2,
-    "delete": 3,
-    "undelete": 2,
-    "destroy": 3,
-    "stage": 4,
-    "activate": 4,
-    "discard": 1,
-    "change_users": 6,
-    "remove_field": 1,
-    "recreate": 3,
-    "delete_application": 1,
-    "roll_back": 2,
-    "change_right": 4,
-    "rotate": 1,
-    "repair": 9,
-    "dump": 6,
-    "put_back": 7,
-    "lose_last_commit": 2,
-    "edit_row": 1,
-    "first_read": 3,
-    "restart": 4,
-    "stop": 2,
-    "cut_off": 4,
-    "isolate": 1,
-    "lose_database": 3,
-    "heal": 8,
-    "lose_copy": 2,
-    "lose_notifications": 1,
-    "expire": 1,
-    "set_clock_back": 1,
-}
+# The steps of one episode come mostly from one of these groups, so that they meet. A name occurs as often as it should be chosen.
+THEMES = [
+    ["write", "write", "write", "merge", "generate", "delete", "undelete"],
+    ["write", "write", "delete", "destroy", "destroy"],
+    ["stage", "stage", "activate", "activate", "discard", "write", "roll_back"],
+    ["recreate", "write", "write", "delete_application", "roll_back", "change_users"],
+    ["change_users", "change_users", "change_right", "change_right", "remove_field", "write"],
+]
+RARE = ["rotate", "lose_last_commit", "edit_row", "first_read", "dump", "repair", "put_back"]
+FAULTS = [
+    "restart",
+    "restart",
+    "stop",
+    "cut_off",
+    "cut_off",
+    "isolate",
+    "lose_database",
+    "lose_copy",
+    "lose_notifications",
+    "expire",
+    "set_clock_back",
+]
 
 
 class Step(NamedTuple):
@@ -82,9 +69,20 @@ class Impossible(Exception):
 
 def choose_steps(seed: int, count: int) -> list[Step]:
     source = random.Random(seed)  # noqa: S311  a seeded test
-    # Each history prefers other steps. Rare sequences then occur more often than with the same weights for all.
-    weights = [weight * source.choice([0.3, 1, 1, 3]) for weight in WEIGHTS.values()]
-    return [Step(name, source.randrange(1000)) for name in source.choices(list(WEIGHTS), weights, k=count)]
+    names: list[str] = []
+
+    def some(theme: list[str], least: int, most: int) -> list[str]:
+        groups = source.choices(
+            [theme, source.choice(THEMES), RARE, FAULTS, ["heal"]], [12, 2, 2, 3, 1], k=source.randint(least, most)
+        )
+        return [source.choice(each) for each in groups]
+
+    while len(names) < count:  # each episode is about one restore, and may lack any of its parts
+        theme = source.choice(THEMES)
+        parts = [some(theme, 0, 3), ["dump"], some(theme, 2, 6), ["put_back"], some(theme, 0, 3), ["heal"], ["repair"]]
+        parts += [source.choice([[], ["repair"], ["lose_database"], ["lose_database", "restart"]]), ["heal"]]
+        names += [name for part in parts if source.random() < 0.85 for name in part]
+    return [Step(name, source.randrange(1000)) for name in names[:count]]
 
 
 class Model:
@@ -107,8 +105,8 @@ class Model:
         await self.site["m1"].applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await self._create("m1")
         await self.settle()
-        for name in ("write", "dump"):
-            await self.run(Step(name, 0))
+        for step in (Step("write", 0), Step("write", 1), Step("write", 4), Step("dump", 0)):
+            await self.run(step)
 
     async def run(self, step: Step) -> None:
         self.random.seed(step.seed)
@@ -423,7 +421,7 @@ class Model:
     async def put_back(self, dump: Dump | None = None) -> None:
         if dump is None and not self.dumps:
             raise Impossible
-        dump = dump or self.random.choice(self.dumps)
+        dump = dump or self.random.choice(self.dumps[-1:] if self.random.random() < 0.7 else self.dumps)
         self.site.replace_database(dump.snapshot)
         self._has_restored = True
         self.oracle.branch, self._marks, self._rotations_in_database = dump.branch, dump.marks, dump.rotations
@@ -439,7 +437,7 @@ class Model:
 
     async def repair(self) -> None:
         await self._repair(
-            self.random.choice([None, "keep", "restore", "restore", "restore", "discard"]), self.random.randrange(60)
+            self.random.choice([None, None, "keep", "restore", "restore", "restore", "discard"]), self.random.randrange(60)
         )
 
     async def _repair(self, choice: Any, interrupt_after: int = 99) -> None:

@@ -484,6 +484,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "properties": {field: value for field, value in bag["properties"].items() if reveal or not fields[field]},
             "masked": sorted(field for field in bag["properties"] if fields[field]),
             "cached_at": None,
+            "rank": None,
             "expires": {},
         }
 

@@ -140,7 +140,7 @@ def test_info_reads_an_old_version_without_masked_values(rig: Rig, ssod: FakeSso
     """Even if ssod sent them."""
     old = {"application": "payroll", "name": "gateway", "version": 1, "updated_at": "2026-11-23T12:00:00Z", "masked": ["password"]}
     properties = {"host": "old", "password": "canary-password"}
-    ssod.overrides[f"GET {GATEWAY}/versions/1"] = {**old, "key_id": "", "cached_at": None, "expires": {}, "properties": properties}
+    ssod.overrides[f"GET {GATEWAY}/versions/1"] = {**old, "key_id": "", "cached_at": None, "expires": {}, "rank": None, "properties": properties}
     result = rig.run("history_info", application="payroll", config="gateway", version=1)
     assert result["config"]["properties"] == {"host": "old"}
     assert "canary-password" not in result.output
