@@ -167,7 +167,8 @@ class LocalCopy:
             self.header, self.counts = header, counts
         return True
 
-    async def create(self) -> None:
+    async def create(self) -> bool:
+        """Returns whether the file is new."""
         node = self._node
         if not self._is_broken:
             await self._open_existing()  # the ledger may be back by now
@@ -181,6 +182,8 @@ class LocalCopy:
             )
             await self.run(self.file.create, header)
             self.header, self._is_broken = header, False
+            return True
+        return False
 
     async def destroy(self) -> None:
         """Call this when this server was removed from the environment."""

@@ -109,11 +109,15 @@ class CopyFollower(ServiceBase):
             self._pending.finish(self._pending.announced, self._pending.announced_roles, ())
             self._known.clear()
             return False
+        is_new = False
         if copy.header is None:
-            await copy.create()
+            is_new = await copy.create()
             self._known.clear()
         await self._apply_ledger()
         self._notice_changes()
+        if is_new:  # each row is checked when it is read
+            self._pending.begin_check()
+            self._pending.end_check(node.key_id)
         try:
             if can_read:
                 await self._update()
