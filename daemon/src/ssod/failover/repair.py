@@ -166,7 +166,7 @@ class RepairService(ServiceBase):
         times = highest_rank, to_microseconds(self._node.utc_now()), await self._executor(self._repository.read_time)
         ledger = self._node.ledger
         generation = next_generation(ledger.repairs, times)
-        ended = {} if choice == "keep" else end_losses(generation)
+        ended = end_losses(generation) if choice != "keep" and self._copy.is_kept else {}
         discards = generation if choice == "discard" else 0
         await self._ledger_sync.publish(Ledger(ledger.environment, withdrawals=ended, repairs=generation, discards=discards))
 
