@@ -1,6 +1,6 @@
 """Random histories of changes, restores and faults on three servers, compared with an oracle (support/restore_oracle.py).
 
-HOLDFAST_MODEL_SEEDS=FIRST-LAST runs other seeds.
+HOLDFAST_RESTORE_SEEDS=FIRST-LAST runs other seeds.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ SHORTENING_SECONDS = 120
 
 
 def seeds() -> list[object]:
-    if wanted := os.environ.get("HOLDFAST_MODEL_SEEDS"):
+    if wanted := os.environ.get("HOLDFAST_RESTORE_SEEDS"):
         first, _, last = wanted.partition("-")
         return list(range(int(first), int(last or first) + 1))
     return [1, *(pytest.param(each, marks=pytest.mark.slow) for each in (2, 3, 4, 5, 9))]

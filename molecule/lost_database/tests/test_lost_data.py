@@ -69,9 +69,12 @@ def test_older_snapshot_needs_a_variable_and_gets_a_later_rotation(env: Environm
     assert f"server first/{name} is refused: it is cut off" in refusal.text
     assert f"server standby/{name} is refused: it is damaged" in refusal.text
     assert ("to use the one before it, add -e sso_snapshot=" in refusal.text, refusal.changed) == (True, 0)
-    env.run_playbook("restore_database", "-e", f"sso_snapshot={older}")
+    run = env.run_playbook("restore_database", "-e", f"sso_snapshot={older}")
     assert passwords(env) == {"before the rotation"}
     assert {env.server(host)["key_id"] for host in env.servers} == {key_id}
+    assert "to decide, run `ssoctl database repair --newer-rows restore` on the master, or `discard`" in run.text
+    env.ssh(MASTER, "ssoctl database repair --newer-rows discard")
+    wait_for(lambda: env.host(MASTER).run("ssoctl check-health").rc == 0, "the newer value is no longer reported")
 
 
 def test_snapshot_without_the_vanished_values_is_not_taken_silently(env: Environment) -> None:
