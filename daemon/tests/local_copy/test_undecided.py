@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from history_fixtures import FIELDS, OWNER, USER, config, define, now, roll_back, write
+from history_fixtures import FIELDS, OWNER, USER, caller, config, define, now, roll_back, write
 from offline_fixtures import Site, password, unit_password
 from simulation import ADMIN, Host
 
@@ -13,6 +13,7 @@ from ssod.applications.config_routes import encode_config_answer
 from ssod.core.generation import GenerationRule
 from ssod.db.records import UnitCredential
 from ssod.errors import ConfigNotFound, RowNotTrusted
+from ssod.schemas.applications import Field
 
 OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
 
@@ -103,5 +104,43 @@ def test_value_stays_lost_if_neither_the_application_nor_its_history_can_keep_it
         site.replace_database(snapshot)
         await define(m1, "store", fields=FIELDS[1:], history={"versions": 1})
         assert (await restore(site), m1.copy.counts.newer) == ([], 1)
+
+    on_site(scenario)
+
+
+def test_unchanged_definition_withdraws_a_user_whom_only_the_lost_one_has(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, bob = site["m1"], caller("user:bob")
+        await write(m1, "db", {"password": "old"})
+        await define(m1, "store", users=("user:ann",))
+        snapshot = site.snapshot()
+        await define(m1, "store", users=("user:ann", "user:bob"), fields=(*FIELDS, Field("port")))
+        await site.catch_up()
+        site.replace_database(snapshot)
+        await site.catch_up()
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
+        await define(m1, "store", users=("user:ann",))
+        assert await restore(site) == ["application store"]
+        assert [await password(host, "db", bob) for host in site.running.values()] == ["Forbidden"] * 3
+        assert await password(m1) == "old"
+
+    on_site(scenario)
+
+
+def test_lost_field_does_not_unmask_the_values_of_an_earlier_field_with_its_name(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = site["m1"]
+        await write(m1, "db", {"host": "h", "password": "secret"})
+        snapshot = site.snapshot()
+        await m1.config_writer.delete(OWNER, "store", "db", dry_run=False)
+        await define(m1, "store", fields=(Field("host"),))
+        await define(m1, "store", fields=(Field("host"), Field("password")))
+        await site.catch_up()
+        site.replace_database(snapshot)
+        await site.catch_up()
+        assert (await site["s1"].configs.get(OWNER, "store", "db", reveal=False)).properties == {"host": "h"}
+        assert "the field password stays masked" in (await restore(site))[0]
+        assert (await m1.configs.get(OWNER, "store", "db", reveal=False)).properties == {"host": "h"}
+        assert await restore(site) == []
 
     on_site(scenario)

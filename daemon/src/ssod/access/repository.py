@@ -11,7 +11,7 @@ from ssod.access.revocation_repository import read_revocations
 from ssod.core.newest import choose
 from ssod.core.rights import RowId, row_right
 from ssod.db import schema as t
-from ssod.db.applications import application_from_verdict, application_without_rights, select_applications
+from ssod.db.applications import application_from_verdict, application_without_rights, keep_masks, select_applications
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
@@ -96,7 +96,7 @@ def _read_newest_applications(
             newest = newest._replace(is_lost=True)
         else:  # the database still has the values of the fields that were removed
             removed = {each.name for each in stored.fields} - {each.name for each in newest.fields}
-            newest = newest._replace(deleting=(*newest.deleting, *sorted(removed)))
+            newest = keep_masks(newest, stored)._replace(deleting=(*newest.deleting, *sorted(removed)))
         applications[name], stamps[name] = newest, served.stamp
     return list(applications.values()), stamps
 

@@ -25,8 +25,15 @@ from ssod.applications.definition_writer import (
     require_own_name,
 )
 from ssod.core.history import UNKNOWN_AUTHOR, Author
+from ssod.core.rights import row_right
 from ssod.db import schema as t
-from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, application_from_verdict, read_applications
+from ssod.db.applications import (
+    DELETING_FIELD_PREFIX,
+    application_from_row,
+    application_from_verdict,
+    keep_masks,
+    read_applications,
+)
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database, Repository
 from ssod.db.environment import lock_environment
@@ -34,7 +41,7 @@ from ssod.db.history import EntryChange, HistoryWriter, read_next_history_time, 
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.tables import APPLICATIONS
+from ssod.db.signing.tables import APPLICATIONS, PRINCIPAL_COLUMNS, detail_right
 from ssod.errors import ApplicationInUse, ApplicationNotFound, VersionConflict
 from ssod.schemas.applications import Field
 
@@ -152,7 +159,24 @@ class ApplicationRepository(Repository):
             if newer.row is None or newer.row.columns["type"] != stored.type:
                 return stored._replace(rejected=stored.rejected or "outdated")
             served = application_from_verdict(newer.row.columns, connection.signer.inspect(APPLICATIONS, newer.row.columns))
-            return served._replace(version=stored.version, rejected=stored.rejected)
+            return keep_masks(served, stored)._replace(version=stored.version, rejected=stored.rejected)
+
+    def withdraw_lost_principals(self, desired: Application, *, dry_run: bool) -> list[tuple[str, str]]:
+        """Withdraw the users and administrators that only a lost definition has, so that `restore` does not bring them back.
+        Returns the role and the name of each.
+        """
+        with self._database.read_only_connection() if dry_run else self._database.write_transaction() as connection:
+            signer, row = connection.signer, _read_application_row(connection, desired.name)
+            newer = recall_definitions(connection, {desired.name: row and row._mapping}).get(desired.name)
+            if newer is None or newer.row is None:
+                return []
+            lost = application_from_verdict(newer.row.columns, signer.inspect(APPLICATIONS, newer.row.columns))
+            extra = [
+                (role, each) for role in PRINCIPAL_COLUMNS for each in getattr(lost, role) if each not in getattr(desired, role)
+            ]
+            own_right = row_right(APPLICATIONS.row_id(newer.row.columns))
+            signer.withdraw([] if dry_run else [detail_right(own_right, *each) for each in extra], newer.stamp)
+            return extra
 
     def is_outdated(self, name: str) -> bool:
         """Whether readers get a definition that the database has lost."""

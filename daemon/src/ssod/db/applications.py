@@ -115,6 +115,13 @@ def application_from_verdict(row: Columns, verdict: Verdict) -> Application:
     return application._replace(rejected=verdict.cause)
 
 
+def keep_masks(lost: Application, stored: Application) -> Application:
+    """The database still has the values of the fields that `stored` masks. A field of `lost` with that name may be another one."""
+    masked = {each.name for each in stored.fields if each.masked}
+    fields = (msgspec.structs.replace(each, masked=True) if each.name in masked else each for each in lost.fields)
+    return lost._replace(fields=tuple(fields))
+
+
 def application_from_row(connection: SigningConnection, row: Any) -> Application:
     """The application with those of its rights that count. Raises NoKeyring if this server cannot check them."""
     signer = connection.signer

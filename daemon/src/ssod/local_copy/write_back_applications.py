@@ -20,6 +20,7 @@ from ssod.db import schema as t
 from ssod.db.applications import (
     application_from_verdict,
     application_without_rights,
+    keep_masks,
     parse_application,
     select_applications,
     without_withdrawn_rights,
@@ -62,8 +63,13 @@ def plan_definition(connection: SigningConnection, state: RowState) -> Definitio
         if (old["created_at"] or 0, before.type) != (after.created_at, after.type) or ALL_DATA_MARKER in before.deleting:
             deleting = {ALL_DATA_MARKER}
             remarks.append("the earlier data under this name moves into the history")
-        elif deleting := {*removed_fields(before, after), *before.deleting}:
-            remarks.append(f"the values of the removed field {', '.join(sorted(deleting))} move into the history")
+        else:
+            if deleting := {*removed_fields(before, after), *before.deleting}:
+                remarks.append(f"the values of the removed field {', '.join(sorted(deleting))} move into the history")
+            if (masked := keep_masks(after, before)) != after:
+                names = [each.name for each in masked.fields if each not in after.fields]
+                remarks.append(f"the field {', '.join(names)} stays masked: unmask it again if all its values may be shown")
+                after = masked
     remark = f" ({'; '.join(remarks)})" if remarks else ""
     return DefinitionChange(after._replace(deleting=()), state.stamp if rest else None, old, before, frozenset(deleting), remark)
 
