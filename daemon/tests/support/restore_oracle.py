@@ -110,7 +110,9 @@ class Oracle:
             current = server.mirror.get(state.key)
             if current is not None and current != state:
                 has_no_value = state.content is None or state.key == DEFINITION or ":" in state.key
-                if has_no_value and current.step > state.step and current.owner == state.owner:
+                # An undelete writes the same version again. Only the history needs to keep it.
+                is_in_history = any((each.key, each.content) == (state.key, state.content) for each in branch.past)
+                if (has_no_value or is_in_history) and current.step > state.step and current.owner == state.owner:
                     server.held[state] = replace(holding, is_sure=False)
                 if state in branch.past:
                     del server.held[state]
