@@ -65,6 +65,7 @@ class _EncryptedConfigResponse(NamedTuple):
     keyring: Keyring
     etag: str
     key_id: str
+    place: CiphertextPlace
     body: bytes
 
 
@@ -98,10 +99,6 @@ def format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
 
 def _cache_key(application: Application, name: str) -> Key:
     return application.name, (name,), application.identity
-
-
-def _cached_response_place(application: str, name: str, *, reveal: bool) -> CiphertextPlace:
-    return CiphertextPlace(application, "answer", name, "revealed" if reveal else "masked")
 
 
 def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
@@ -185,7 +182,8 @@ class ConfigReader(ServiceBase):
         permit = self._authorizer.authorize(call, _READ_ACTION_BY_REVEAL[reveal], application, audit="later")
         if reveal:
             self._authorizer.require_application_enabled(application)
-        self._authorizer.require_sso_enabled()
+        else:
+            self._authorizer.require_sso_enabled()
         return permit
 
     def cached_response(
@@ -199,7 +197,9 @@ class ConfigReader(ServiceBase):
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
         sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
-        if sealed is None or sealed.application is not application or self._may_be_outdated(application, cached):
+        if sealed is None or sealed.application is not application:
+            return None
+        if self._node.rights.has_heard_of_losses and self._may_be_outdated(application, cached):
             return None
         keyring = self._node.keyring_for_decryption()
         if sealed.keyring is not keyring:
@@ -207,9 +207,7 @@ class ConfigReader(ServiceBase):
         if sealed.etag in client_etags:
             return ConfigResponse(sealed.etag, None)
         permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application_name}/{name}", sealed.key_id)
-        return ConfigResponse(
-            sealed.etag, keyring.decrypt(_cached_response_place(application_name, name, reveal=reveal), sealed.body)
-        )
+        return ConfigResponse(sealed.etag, keyring.decrypt(sealed.place, sealed.body))
 
     async def get_response(
         self,
@@ -237,9 +235,10 @@ class ConfigReader(ServiceBase):
         body = serialize(config)
         keyring = self._node.keyring_for_decryption()
         if read.cached_at is None and self._cache.get_fresh(key) is cached and not keyring.decrypt_only:
-            sealed = keyring.encrypt(_cached_response_place(application.name, name, reveal=reveal), body, self._random)
+            place = CiphertextPlace(application.name, "answer", name, "revealed" if reveal else "masked")
+            sealed = keyring.encrypt(place, body, self._random)
             before = cached.responses.get(reveal)
-            cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)
+            cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, place, sealed)
             self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
         return ConfigResponse(etag, body, is_provisional)
 

@@ -17,6 +17,7 @@ NewerRowsChoice = Literal["keep", "restore", "discard"]
 
 # Release 0.3.0 counted its repairs. Every such count is below this, and every time is above it.
 FIRST_GENERATION = 1 << 32
+LOSS_PREFIX = "lost/"
 
 HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
 
@@ -120,7 +121,7 @@ class Decisions(NamedTuple):
 
 
 def loss_key(application: str) -> str:
-    return f"lost/{application}"
+    return LOSS_PREFIX + application
 
 
 def end_losses(generation: int) -> dict[str, Withdrawal]:

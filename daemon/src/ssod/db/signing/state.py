@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lost_changes import HINT_FIND_MISSING_SECRET
-from ssod.core.newest import FIRST_GENERATION, Decisions, Known, RowState
+from ssod.core.newest import FIRST_GENERATION, LOSS_PREFIX, Decisions, Known, RowState
 from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import NoKeyring, Unavailable
@@ -119,6 +119,7 @@ class RightsState:
         self.is_checked = False
         # The dictionaries are replaced, never changed. A host may have belonged to several environments.
         self.withdrawals_by_environment: dict[str, dict[str, Withdrawal]] = {}
+        self.has_heard_of_losses = False  # while it is false, a frequent read need not call `find_unknown_loss`
         self.sequence = 0
         self.lost_rows = LostRows()
         self._generations = FIRST_GENERATION, 0
@@ -176,6 +177,8 @@ class RightsState:
         with self._lock:
             before = self.withdrawals_by_environment.get(environment, {})
             merged = merge_withdrawals(before, withdrawals)
+            if merged is not before:
+                self.has_heard_of_losses |= any(key.startswith(LOSS_PREFIX) for key in withdrawals)
             self.withdrawals_by_environment = self.withdrawals_by_environment | {environment: merged}
         if merged is not before:
             self._on_news()
