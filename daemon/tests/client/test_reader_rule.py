@@ -19,7 +19,7 @@ from ssod.cli.common.tls_transport import TlsTransport
 from ssod.client import AsyncClient, Client, Config, Outdated, Problem
 from ssod.client.exchange import Response, Watch, get_config
 from ssod.client.servers import SEARCH_SECONDS, Failover, ReaderMemory
-from ssod.deliveries.follower import Follower, Outage, Readings
+from ssod.deliveries.follower import Contact, Follower, Outage, Readings
 from ssod.remote import RemoteClient, read_client_config
 
 Reader = Callable[[], str | int]
@@ -56,7 +56,7 @@ def ssoctl(path: Path, _stack: ExitStack) -> Reader:
 
 
 def deliveries(path: Path, stack: ExitStack) -> Reader:
-    events: list[Readings | Outage] = []
+    events: list[Readings | Outage | Contact] = []
     follower = Follower(stack.enter_context(RemoteClient(read_client_config(path))), "app", ["db"], events.append)
 
     def read() -> Config:

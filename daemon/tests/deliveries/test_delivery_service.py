@@ -1,210 +1,146 @@
-"""When the service writes a file, and when it reloads or restarts a unit. The files are real; the clock and the units are fakes."""
+"""Single cases on a simulated host. test_delivery_model.py mixes changes and faults at random."""
 
 from __future__ import annotations
 
-import os
-from dataclasses import dataclass, field
-from pathlib import Path
-
 import pytest
+from delivery_world import Settings, World
 
-from ssod.client import Config
 from ssod.client.rank import Position
-from ssod.deliveries.files import read_stamp
-from ssod.deliveries.follower import Outage
-from ssod.deliveries.plan import Delivery, Plan, UnitAction, Verb
-from ssod.deliveries.service import RETRY_SECONDS, ActionResult, DeliveryService
-from ssod.deliveries.state import read_state
-from ssod.deliveries.status import HostView, ServerView, build_status
+from ssod.deliveries.group import RetryRequested
 from ssod.deliveries.template import ConfigName
-from ssod.schemas.applications import ConfigLine
 
 DB = ConfigName("app", "db")
-RELOAD, RESTART = UnitAction("reload", "app.service"), UnitAction("restart", "app.service", 60)
 
 
-@dataclass
-class FakeHost:
-    now: float = 0.0
-    unit_state: str = "active"
-    actions: list[str] = field(default_factory=list)
-    lines: list[str] = field(default_factory=list)
-
-    def monotonic(self) -> float:
-        return self.now
-
-    time = monotonic
-
-    def random(self) -> float:
-        return 0.25
-
-    def log(self, message: str, *, is_problem: bool = False) -> None:
-        self.lines.append(message)
-
-    def read_unit_state(self, unit: str) -> str:
-        return self.unit_state
-
-    def start_action(self, verb: Verb, unit: str) -> None:
-        self.actions.append(verb)
+def change_password(world: World, value: str, *, is_right: bool = True) -> None:
+    world.accepted |= {value} if is_right else set()
+    world.store(user=value, password=value)
 
 
-class Rig:
-    """One file for each action."""
-
-    def __init__(
-        self, directory: Path, *actions: UnitAction | None, template: str = "@sso(app/db/user):@sso(app/db/password)"
-    ) -> None:
-        self.file = directory / "0"
-        deliveries = [
-            Delivery(str(n), (template,), str(directory / str(n)), str(os.getuid()), action=each) for n, each in enumerate(actions)
-        ]
-        self.plan, self.host = Plan("revision", str(directory), str(directory), tuple(deliveries)), FakeHost()
-        self.start()
-
-    def start(self) -> None:
-        self.service = DeliveryService(self.plan, self.host)
-
-    def receive(self, version: int, password: str | None) -> None:
-        properties = {"user": "me"} | ({} if password is None else {"password": password})
-        self.service.handle({DB: Config(*DB, version, properties, (), "", "", None, rank=(version, version))})
-
-    def advance(self, seconds: float = 0, problem: str = "") -> list[str]:
-        """The actions that begin after this time. They end at once."""
-        self.host.now += seconds
-        self.service.run_due_work()
-        actions, self.host.actions = self.host.actions, []
-        for _ in actions:
-            self.service.handle(ActionResult("app.service", problem))
-        return actions
-
-    def state(self, newest: int = 0) -> str:
-        host = HostView(
-            read_state(self.plan.state_file),
-            True,
-            {each.name: read_stamp(each.dest) for each in self.plan.deliveries},
-            frozenset(),
-            0,
-        )
-        servers = ServerView({"app/db": ConfigLine(name="db", version=newest, updated_at="", fields=[])}, {}, "")
-        return build_status(self.plan, host, servers).deliveries[0].state
+def test_new_version_with_the_same_content_touches_nothing_also_after_a_revert() -> None:
+    world = World(Settings())
+    world.store(password="first")
+    world.advance(60)
+    assert (world.actions, set(world.status().values())) == ([], {"current"})
+    change_password(world, "wrong", is_right=False)
+    world.advance(60)
+    world.store(password="wrong")
+    world.advance(1)
+    world.kill()
+    world.advance(60)
+    assert (len(world.actions), world.status()["password"]) == (2, "reverted")
 
 
-@pytest.fixture
-def rig(tmp_path: Path) -> Rig:
-    rig = Rig(tmp_path, RELOAD)
-    assert rig.state() == "waiting"
-    rig.receive(1, "one")
-    assert (rig.file.read_text(), rig.state(), rig.advance(), rig.state()) == ("me:one", "pending", ["reload"], "current")
-    return rig
+def test_delivery_is_pending_until_its_unit_has_worked_and_keeps_the_old_content_until_then() -> None:
+    world = World(Settings())
+    change_password(world, "second")
+    world.advance(17)
+    assert (len(world.actions), world.status()["password"], set(world.copies.values())) == (1, "pending", {"first"})
+    world.advance(2)
+    assert (world.status()["password"], world.copies) == ("current", {})
 
 
-def test_new_version_with_the_same_content_reloads_nothing(rig: Rig) -> None:
-    assert rig.state(newest=2) == "behind"
-    rig.receive(2, "one")
-    assert (rig.advance(), rig.state(newest=2)) == ([], "current")
+def test_unit_works_again_within_seconds_of_a_wrong_password() -> None:
+    world = World(Settings())
+    change_password(world, "wrong", is_right=False)
+    world.advance(5)
+    assert (world.works, world.status()["password"]) == (True, "reverted")
 
 
-@pytest.mark.parametrize("has_begun", [False, True])
-def test_service_that_is_killed_after_the_write_reloads_at_its_next_start(rig: Rig, has_begun: bool) -> None:
-    rig.receive(2, "two")
-    if has_begun:
-        rig.service.run_due_work()
-        rig.host.actions.clear()
-    rig.start()
-    assert rig.advance() == ["reload"]
-    rig.start()
-    rig.receive(2, "two")
-    assert rig.advance() == []
+def test_without_revert_the_newest_files_stay() -> None:
+    world = World(Settings(revert=False))
+    change_password(world, "wrong", is_right=False)
+    world.advance(600)
+    assert (world.files["password"], world.status()["password"], len(world.actions), world.copies) == (
+        "wrong",
+        "unit-failed",
+        1,
+        {},
+    )
 
 
-def test_file_stays_if_the_pending_reload_cannot_be_recorded(rig: Rig) -> None:
-    rig.plan.state_file.with_suffix(".new").mkdir()
-    rig.receive(2, "two")
-    assert (rig.file.read_text(), rig.advance()) == ("me:one", [])
-    rig.plan.state_file.with_suffix(".new").rmdir()
-    assert (rig.advance(RETRY_SECONDS), rig.file.read_text()) == (["reload"], "me:two")
+def test_restart_waits_for_its_spread_unless_the_unit_is_down() -> None:
+    world = World(Settings(spread=86_400, restart_seconds=None))
+    change_password(world, "second")
+    world.advance(60)
+    assert world.actions == []
+    world.crash()
+    world.advance(3)
+    assert (len(world.actions), world.works) == (1, True)
 
 
-def test_change_during_a_reload_causes_another_one(rig: Rig) -> None:
-    rig.receive(2, "two")
-    rig.service.run_due_work()
-    rig.receive(3, "three")
-    rig.service.run_due_work()
-    assert rig.host.actions.pop() == "reload" and not rig.host.actions
-    rig.service.handle(ActionResult("app.service", ""))
-    assert rig.advance() == ["reload"]
+def test_changes_without_end_do_not_delay_the_restart_for_ever() -> None:
+    world = World(Settings())
+    for number in range(40):
+        change_password(world, str(number))
+        world.advance(1)
+    assert len(world.actions) == 1
 
 
-def test_faults_keep_the_old_file_and_are_logged_once_without_the_value(rig: Rig) -> None:
-    for fault in (lambda: rig.receive(2, None), lambda: rig.receive(3, "canary\nx"), lambda: rig.service.handle({DB: "refused"})):
-        rig.host.lines.clear()
-        fault()
-        assert (rig.advance(RETRY_SECONDS), rig.file.read_text(), rig.state()) == ([], "me:one", "failed")
-        assert len(rig.host.lines) == 1 and "canary" not in rig.host.lines[0] + rig.plan.state_file.read_text()
-    rig.service.handle(Outage("down"))
-    rig.receive(4, "one")
-    assert (rig.advance(), rig.state()) == ([], "current")
+def test_starts_of_a_unit_that_always_fails_back_off() -> None:
+    world = World(Settings(restart_seconds=None))
+    world.is_broken = True
+    change_password(world, "second")
+    world.advance(3600)
+    assert 10 < len(world.actions) < 20
 
 
-def test_position_of_a_delivered_value_outlasts_a_restart(rig: Rig) -> None:
-    rig.receive(5, "five")
-    rig.start()
-    assert rig.service.delivered_position(DB) == Position(5, (5, 5))
-    rig.receive(4, "four")
-    assert (rig.file.read_text(), rig.service.delivered_position(DB)) == ("me:four", Position(4, (4, 4)))
+def test_restart_waits_while_a_check_fails_with_the_old_files_too() -> None:
+    world = World(Settings(has_check=True))
+    world.store(certificate="invalid")
+    world.write("certificate", "edited")
+    change_password(world, "second")
+    world.advance(600)
+    assert (world.files["password"], world.status()["password"], world.actions) == ("second", "unit-failed", [])
+    world.write("certificate", "first")
+    world.advance(400)
+    assert (world.loaded["password"], world.status()["password"]) == ("second", "current")
 
 
-@pytest.mark.parametrize("action", [None, RELOAD])
-def test_position_outlasts_a_kill_right_after_the_rename(tmp_path: Path, action: UnitAction | None) -> None:
-    class KilledHost(FakeHost):
-        def log(self, message: str, *, is_problem: bool = False) -> None:
-            if "version 5" in message:  # the service logs this before it saves its state
-                raise SystemExit
-
-    rig = Rig(tmp_path, action)
-    rig.host = KilledHost()
-    rig.start()
-    with pytest.raises(SystemExit):
-        rig.receive(5, "five")
-    rig.start()
-    assert (rig.file.read_text(), rig.service.delivered_position(DB)) == ("me:five", Position(5, (5, 5)))
+def test_unit_that_crashes_every_minute_is_failed_between_its_crashes() -> None:
+    world = World(Settings())
+    for _ in range(3):
+        world.crash()
+        world.advance(60)
+    assert (world.works, world.status()["password"]) == (True, "unit-failed")
+    world.advance(120)
+    assert (world.status()["password"], world.actions) == ("current", [])
 
 
-def test_file_waits_for_all_of_its_configurations(tmp_path: Path) -> None:
-    rig = Rig(tmp_path, RELOAD, template="@sso(app/db/password) @sso(other/db/password)")
-    rig.receive(1, "one")
-    assert not rig.file.exists()
-    rig.service.handle({ConfigName("other", "db"): Config("other", "db", 1, {"password": "two"}, (), "", "", None)})
-    assert rig.file.read_text() == "one two"
+def test_program_that_edits_its_file_is_restarted_only_once_more() -> None:
+    world = World(Settings())
+    world.edits_its_file = True
+    world.store(colour="red")
+    world.advance(3600)
+    world.kill()
+    world.advance(3600)
+    assert (len(world.actions), world.status()["colour"]) == (2, "modified")
+    world.edits_its_file = False
+    world.write("colour", None)
+    world.advance(60)
+    assert (len(world.actions), world.files["colour"]) == (2, "red")
+    world.write("colour", "edited")
+    world.send(RetryRequested())
+    world.advance(60)
+    assert (len(world.actions), world.status()["colour"]) == (3, "current")
 
 
-def test_removed_file_comes_back(rig: Rig) -> None:
-    rig.file.unlink()
-    assert rig.state() == "modified"
-    assert (rig.advance(RETRY_SECONDS), rig.file.read_text()) == (["reload"], "me:one")
+@pytest.mark.parametrize("fault", ["canary\nx", "refused"])
+def test_fault_keeps_the_old_files_and_is_logged_once_without_the_value(fault: str) -> None:
+    world = World(Settings())
+    world.send({DB: fault}) if fault == "refused" else world.store(user="second", password=fault)
+    world.advance(600)
+    assert (world.files["user"], world.files["password"], world.status()["user"]) == ("first", "first", "failed")
+    assert len(world.lines) == 2 and "canary" not in str(world.lines) + world.saved.decode()
 
 
-@pytest.mark.parametrize("actions", [(RESTART,), (RELOAD, RESTART), (RESTART, RELOAD)])
-def test_changes_within_the_spread_cause_one_restart_at_a_random_time(tmp_path: Path, actions: tuple[UnitAction, ...]) -> None:
-    rig = Rig(tmp_path, *actions)
-    rig.receive(1, "one")
-    assert (rig.service.seconds_until_due(), rig.advance(14)) == (15, [])
-    rig.receive(2, "two")
-    assert (rig.advance(), rig.advance(1), rig.advance(600)) == ([], ["restart"], [])
-
-
-def test_failed_unit_does_not_wait_for_the_spread(tmp_path: Path) -> None:
-    rig = Rig(tmp_path, RESTART)
-    rig.host.unit_state = "failed"
-    rig.receive(1, "one")
-    assert rig.advance() == ["restart"]
-
-
-def test_failed_restart_is_repeated_until_the_unit_runs(tmp_path: Path) -> None:
-    rig = Rig(tmp_path, RESTART)
-    rig.receive(1, "one")
-    rig.host.unit_state = "failed"
-    assert (rig.advance(15, problem="failed"), rig.state()) == (["restart"], "unit-failed")
-    assert rig.advance(RETRY_SECONDS, problem="failed") == ["restart"]
-    rig.host.unit_state = "active"
-    assert (rig.advance(RETRY_SECONDS), rig.state()) == ([], "current")
+@pytest.mark.parametrize("seconds", [0.03, 60])
+def test_position_of_the_newest_value_outlasts_a_kill_and_a_revert(seconds: float) -> None:
+    world = World(Settings())
+    change_password(world, "wrong", is_right=False)
+    world.advance(seconds)
+    world.has_server = False
+    world.kill()
+    world.advance(60)
+    assert world.service is not None
+    assert (world.files["password"], world.service.delivered_position(DB)) == ("first", Position(2))

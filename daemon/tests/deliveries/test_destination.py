@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import struct
 from collections.abc import Callable
 from pathlib import Path
 
@@ -14,7 +15,10 @@ from ssod.deliveries.writer import FileWriter
 
 
 def write(dest: Path, content: bytes = b"new", mode: str = "0600", owner: str = str(os.getuid())) -> bool:
-    return FileWriter(Delivery("name", (), str(dest), owner=owner, mode=mode), str(dest.parent)).write(content, lambda: None)
+    writer = FileWriter(Delivery("name", (), str(dest), owner=owner, mode=mode), str(dest.parent))
+    if is_changed := writer.prepare(content)[1]:
+        writer.write(content, lambda: None)
+    return is_changed
 
 
 def test_other_permissions_are_corrected_and_count_as_no_change(tmp_path: Path) -> None:
@@ -58,7 +62,7 @@ def test_link_in_the_directory_of_another_user_is_refused(tmp_path: Path) -> Non
 
 def test_error_before_the_rename_leaves_only_the_old_file(tmp_path: Path) -> None:
     def fill_disk() -> None:
-        raise OSError(28, "No space left on device")
+        raise DeliveryError("No space left on device")
 
     write(tmp_path / "file", b"old")
     with pytest.raises(DeliveryError, match="No space left"):
@@ -71,3 +75,32 @@ def test_missing_directory_and_unknown_owner_are_named(tmp_path: Path) -> None:
         write(tmp_path / "missing/file")
     with pytest.raises(DeliveryError, match="no user nobody-at-all"):
         write(tmp_path / "file", owner="nobody-at-all")
+
+
+def acl(*, group: int, mask: int) -> bytes:
+    """The owner may read and write, and the user 4711 may read."""
+    entries = [(0x01, 6, -1), (0x02, 4, 4711), (0x04, group, -1), (0x10, mask, -1), (0x20, 0, -1)]
+    return struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *each) for each in entries)
+
+
+def test_acl_outlasts_a_change_and_a_stricter_mode_limits_it(tmp_path: Path) -> None:
+    write(file := tmp_path / "file", b"old")
+    os.setxattr(file, "system.posix_acl_access", acl(group=0, mask=4))
+    for mode, expected in (("0600", acl(group=0, mask=4)), ("0640", acl(group=4, mask=4)), ("0600", acl(group=0, mask=0))):
+        write(file, os.urandom(8), mode)
+        inode = file.stat().st_ino
+        assert (write(file, file.read_bytes(), mode), file.stat().st_ino) == (False, inode)
+        assert os.getxattr(file, "system.posix_acl_access") == expected
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_label_outlasts_a_change_and_the_acl_of_a_planted_file_does_not(tmp_path: Path) -> None:
+    write(file := tmp_path / "file", b"old")
+    os.setxattr(file, "security.selinux", label := b"system_u:object_r:ipsec_key_file_t:s0\0")
+    write(file)
+    assert os.getxattr(file, "security.selinux") == label
+    os.setxattr(file, "system.posix_acl_access", acl(group=0, mask=4))
+    os.chown(file, 4711, 4711)
+    write(file, b"newer")
+    assert "system.posix_acl_access" not in os.listxattr(file)

@@ -2,24 +2,47 @@
 
 from __future__ import annotations
 
+import base64
+import http.client
 import json
 import random
+import socket
 import subprocess
 import tomllib
-from urllib.parse import unquote, urlsplit
+from contextlib import nullcontext, suppress
+from pathlib import Path
+from urllib.parse import parse_qs, unquote, urlsplit
 
+import psycopg
 import pytest
 import yaml
 from defusedxml.ElementTree import fromstring
+from needs import find_program
+from waiting import wait_for
 
 from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.template import ConfigName, parse_template
+from ssod.deliveries.escapes import NGINX_DOLLAR
+from ssod.deliveries.template import ConfigName, Values, parse_template
 
-ALPHABET = "ab1 \t\n\r\"'`\\$;#&<>|(){}[]@/:?%=*!~-é\x7f\x85\u2028😀"
+ALPHABET = "ab1 \t\n\r\"'`\\$;#&<>|(){}[]@/:?%=*!~-+,.é\x7f\x85\u2028😀"
 
 
-def render(text: str, value: str) -> str:
-    return parse_template(text).render({ConfigName("app", "db"): {"user": "billing", "password": value}}).decode()
+def values_with(password: str) -> Values:
+    return {ConfigName("app", "db"): {"user": "billing", "password": password}}
+
+
+def render(text: str, value: str, dest: str = "") -> str:
+    return parse_template(text, dest).render(values_with(value)).decode()
+
+
+def fitting(text: str, values: list[str], dest: str = "") -> dict[str, str]:
+    """The file for each value that gets neither a refusal nor a warning."""
+    files = {}
+    for value in values:
+        with suppress(DeliveryError):
+            if (content := render(text, value, dest)) and not parse_template(text, dest).find_warnings(values_with(value)):
+                files[value] = content
+    return files
 
 
 def random_values() -> list[str]:
@@ -51,6 +74,104 @@ def test_real_parsers_read_each_escaped_value_back() -> None:
         subprocess.run(["/bin/sh"], input=script.encode(), capture_output=True, check=True).stdout.decode().split("\0")[:-1]
         == values
     )
+
+
+@pytest.mark.parametrize(("escape", "at_least"), [("|pgpass", 150), ("", 10), ("|raw", 50)])
+def test_libpq_reads_each_password_that_is_accepted(tmp_path: Path, escape: str, at_least: int) -> None:
+    files = fitting(f"*:*:*:me:@sso(app/db/password{escape})\n", [*random_values(), "a:b"], "/root/.pgpass")
+    (file := tmp_path / "pgpass").touch(0o600)
+    for value, content in files.items():
+        file.write_text(content)
+        connection = psycopg.pq.PGconn.connect_start(f"host={tmp_path} user=me passfile={file}".encode())  # it has no socket
+        assert connection.password.decode() == value
+    assert len(files) >= at_least
+
+
+@pytest.mark.parametrize("header", ["|", "|-", ">-"])
+def test_yaml_reads_each_block_that_is_accepted(header: str) -> None:
+    values = [*random_values(), *(f"{each}\n" for each in random_values()), "one\n\n  two\nadmin: true\n"]
+    files = fitting(f"a:\n  key: {header}\n    @sso(app/db/password|indent)\nb: 1\n", values, "/etc/a.yml")
+    assert [yaml.safe_load(each) for each in files.values()] == [{"a": {"key": value}, "b": 1} for value in files]
+    assert len(files) > 100
+
+
+@pytest.mark.parametrize("escape", ["", "|raw"])
+def test_yaml_and_urls_read_each_unescaped_value_that_is_accepted(escape: str) -> None:
+    chance = random.Random(3)  # noqa: S311
+    values = [*random_values(), *("".join(chance.choices("0123456789.:_-+exo", k=chance.randint(1, 6))) for _ in range(600))]
+    files = fitting(f"a: @sso(app/db/password{escape})\n", [*values, "No", "null", "2027-01-01", "5432", "10.0.0.1"], "/a.yaml")
+    assert [str(yaml.safe_load(each)["a"]) for each in files.values()] == list(files)
+    assert {"5432", "10.0.0.1"} < files.keys()
+    urls = fitting("https://host/?key=@sso(app/db/password)", values)
+    assert [parse_qs(urlsplit(each).query)["key"][0] for each in urls.values()] == list(urls)
+
+
+@pytest.mark.slow
+@pytest.mark.needs("java")
+@pytest.mark.parametrize(("escape", "at_least"), [("|properties", 280), ("|raw", 50)])
+def test_java_reads_each_property_that_is_accepted(tmp_path: Path, escape: str, at_least: int) -> None:
+    files = fitting(f"= @sso(app/db/password{escape})\n", random_values(), "/a.properties")
+    (tmp_path / "Read.java").write_text(
+        "class Read { public static void main(String[] a) throws Exception { var p = new java.util.Properties(); p.load(System.in);"
+        ' for (int n = 0; n < p.size(); n++) System.out.write((p.get("k" + n) + "\\0").getBytes("UTF-8")); System.out.flush(); } }'
+    )
+    text = "".join(f"k{number}{each}" for number, each in enumerate(files.values()))
+    done = subprocess.run([str(find_program("java")), tmp_path / "Read.java"], input=text.encode(), capture_output=True, check=True)
+    assert done.stdout.decode().split("\0")[:-1] == list(files)
+    assert len(files) >= at_least
+
+
+@pytest.mark.slow
+@pytest.mark.needs("nginx")
+def test_nginx_serves_each_value(tmp_path: Path) -> None:
+    values, address = [*random_values(), "pa$1-x", "pa$word"], str(tmp_path / "socket")
+    line = f'{NGINX_DOLLAR}\nreturn 200 "@sso(app/db/password|nginx)";'
+    places = "".join(f"location = /{n} {{ {render(line, each).removeprefix(NGINX_DOLLAR)} }}" for n, each in enumerate(values))
+    folders = "".join(f"{each}_temp_path {tmp_path};" for each in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    server = f"access_log off; {folders} {NGINX_DOLLAR} server {{ listen unix:{address}; {places} }}"
+    (tmp_path / "conf").write_text(f"daemon off; master_process off; pid {tmp_path}/pid; events {{}} http {{ {server} }}")
+    with subprocess.Popen([str(find_program("nginx")), "-e", "stderr", "-c", tmp_path / "conf"]) as nginx:
+        try:
+            wait_for((tmp_path / "pid").exists, "nginx listens")
+            connection = http.client.HTTPConnection("nginx")
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.connect(address)
+            for number, value in enumerate(values):
+                connection.request("GET", f"/{number}")
+                assert connection.getresponse().read().decode() == value
+            connection.close()
+        finally:
+            nginx.kill()
+
+
+def test_dollar_sign_for_nginx_needs_its_variable() -> None:
+    with pytest.raises(DeliveryError, match=r"Add this line to the template: geo"):
+        render('return 200 "@sso(app/db/password|nginx)";', "a$b")
+    assert list(fitting('return 200 "@sso(app/db/password|json)";', ["a$b", "ab"], "/etc/nginx/conf.d/a.conf")) == ["ab"]
+
+
+def test_binary_file_is_decoded() -> None:
+    content, template = bytes(range(256)), parse_template("@sso(app/db/password|base64decode)\n")
+    assert template.render(values_with(base64.encodebytes(content).decode())) == content
+    with pytest.raises(DeliveryError, match="not base64"):
+        template.render(values_with("a-b_"))
+
+
+@pytest.mark.parametrize(
+    ("dest", "text", "value", "is_refused"),
+    [
+        ("/root/.pgpass", "*:*:*:me:@sso(app/db/password)", "a:b", True),
+        ("/root/.pgpass", "*:*:*:me:@sso(app/db/password|raw)", "a\\:b", False),
+        ("/root/.pgpass", "@sso(app/db/password):*:me:pw", "host:5432", False),
+        ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\nadmin: true", True),
+        ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\n  two", False),
+        ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", False),
+        ("/etc/a.xml", "<key>\n  @sso(app/db/password|raw)\n</key>", "one\ntwo", False),
+    ],
+)
+def test_only_a_value_that_is_certain_to_be_misread_is_refused(dest: str, text: str, value: str, is_refused: bool) -> None:
+    with pytest.raises(DeliveryError, match="does not fit") if is_refused else nullcontext():
+        assert value in render(text, value, dest)
 
 
 @pytest.mark.parametrize(
@@ -103,6 +224,9 @@ def test_missing_field_and_empty_file_are_refused() -> None:
         ('{"a": @sso(a/b/c|json)}', "outside of a string"),
         ('A="@sso(a/b/c|shell)"', "inside of quotes"),
         ("A='x\" @sso(a/b/c|shell)'", "inside of quotes"),
+        ("return 200 @sso(a/b/c|nginx);", "outside of a string"),
+        ("a: @sso(a/b/c|indent)", "a line of its own"),
+        ("a\n@sso(a/b/c|base64decode)", "makes the whole file"),
         ("password = secret", "no placeholder"),
     ],
 )

@@ -7,11 +7,13 @@ import os
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from needs import find_program
 from postgres import running_postgres
 from servers import FIELDS, Fleet, Server
 from waiting import LIMIT, wait_for
@@ -34,7 +36,8 @@ class ClientHost:
     def write_plan(self, template: str) -> None:
         delivery = {"name": "app.conf", "template": [template], "dest": str(self.file), "owner": str(os.getuid())}
         directories = {"state_directory": str(self.root), "runtime_directory": str(self.root)}
-        self.plan.write_text(json.dumps({"revision": "1", "deliveries": [delivery], **directories}))
+        metrics = {"metrics_file": str(self.root / "deliver.prom")}
+        self.plan.write_text(json.dumps({"revision": "1", "deliveries": [delivery], **directories, **metrics}))
 
     @property
     def _environment(self) -> dict[str, str]:
@@ -138,6 +141,33 @@ def test_file_follows_changes_through_faults(servers: list[Server], tmp_path: Pa
         wait_for(lambda: host.status().returncode == 0, "the status is good")
         m1.stop(signal.SIGKILL)
         assert host.status().returncode == 6
+
+
+def test_pending_value_is_checked_against_the_template(servers: list[Server], tmp_path: Path) -> None:
+    host = ClientHost(tmp_path / "web1", servers[0])
+    for password, code in (("canary", 0), ("canary;", 1)):
+        servers[0].ok("PUT", f"{CONFIG}.next", {"properties": {"password": password}})
+        done = host.ssoctl("deliver", "check", "--file", host.plan, "--pending", "app/db")
+        assert (done.returncode, "does not fit" in done.stderr, "canary" in done.stdout + done.stderr) == (code, bool(code), False)
+
+
+@pytest.mark.needs("promtool")
+def test_metrics_have_the_state_and_an_expired_certificate_is_named(servers: list[Server], tmp_path: Path) -> None:
+    host = ClientHost(tmp_path / "web1", servers[0])
+    metrics = host.root / "deliver.prom"
+    with host.delivering():
+        for password, state in (("two", "current"), ("no fit", "failed")):
+            put(servers[0], password)
+            line = f'holdfast_delivery_state{{delivery="app.conf",state="{state}"}} 1'
+            wait_for(lambda line=line: metrics.exists() and line in metrics.read_text(), f"the metrics have {state}")
+        assert host.ssoctl("deliver", "retry", "--file", host.plan).returncode == 1
+    subprocess.run([str(find_program("promtool")), "check", "metrics"], input=metrics.read_bytes(), check=True)
+    samples = dict(line.split() for line in metrics.read_text().splitlines() if not line.startswith("#"))
+    assert abs(float(samples["holdfast_delivery_last_contact_timestamp_seconds"]) - time.time()) < LIMIT
+    assert float(samples["holdfast_delivery_certificate_expiry_timestamp_seconds"]) > time.time()
+    assert "the service is stopped" in host.ssoctl("deliver", "retry", "--file", host.plan).stderr
+    servers[0].authority.issue(host.root, "web1", ssod=False, days=-1)
+    assert "this host's certificate has expired" in host.status().stdout
 
 
 def test_idle_service_reads_nothing_and_a_change_reads_only_its_configuration(servers: list[Server], tmp_path: Path) -> None:

@@ -1,23 +1,52 @@
-"""Finds out why deliveries cannot work on this host, before the role installs them. It reads no value."""
+"""Finds out why deliveries cannot work on this host, before the role installs them, or before a password changes.
 
+It reads only the values of deliveries that are new, and pending values.
+"""
+
+import shutil
+from collections.abc import Collection, Iterable, Iterator
+from pathlib import PurePath
+from typing import NamedTuple
+
+from ssod.client import ConfigNotFound, HoldfastError
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.files import resolve_permissions
+from ssod.deliveries.files import is_in_memory, resolve_permissions
+from ssod.deliveries.follower import Readings, describe_error, is_refusal
+from ssod.deliveries.group import Offer
+from ssod.deliveries.offers import OfferMaker
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.status import ask_servers
+from ssod.deliveries.template import ConfigName
 from ssod.remote import RemoteClient
 
+# systemd-run looks for a program here.
+_SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-def find_plan_errors(plan: Plan, client: RemoteClient) -> tuple[list[str], str]:
-    """The errors, and why no server has answered."""
-    errors, templates = [], {}
+
+class Findings(NamedTuple):
+    """`outage` says why no server has answered."""
+
+    errors: list[str]
+    warnings: list[str]
+    outage: str
+
+
+def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> Findings:
+    """A place that cannot work is an error for a new delivery, and a warning for one that is `installed`."""
+    errors, warnings, templates = list[str](), list[str](), {}
     restarted = {each.action.unit for each in plan.deliveries if each.action and each.action.verb == "restart"}
     for delivery in plan.deliveries:
         try:
             templates[delivery.name] = delivery.parse_template()
             _check_host(delivery, restarted)
+            (warnings if delivery.name in installed else errors).extend(
+                f"{delivery.name}: {each}" for each in _check_place(delivery)
+            )
         except DeliveryError as error:
             errors.append(f"{delivery.name}: {error}")
+        if is_in_memory(delivery.dest):
+            warnings.append(f"{delivery.name} is in memory. After a boot, it is missing until an SSO server answers")
     servers = ask_servers(client, templates.values())
     errors += servers.refusals.values()
     for name, template in templates.items():
@@ -28,7 +57,62 @@ def find_plan_errors(plan: Plan, client: RemoteClient) -> tuple[list[str], str]:
                 errors.append(f"{name}: {each.config.describe_absence()}")
             elif each.field not in config.fields:
                 errors.append(f"{name}: {each.describe_missing_field(config.fields)}")
-    return list(dict.fromkeys(errors)), servers.outage
+    if errors or servers.outage:
+        return Findings(list(dict.fromkeys(errors)), warnings, servers.outage)
+    errors, outage = _check_new_credentials(plan, installed, client)
+    return Findings(errors, warnings, outage)
+
+
+def _check_new_credentials(plan: Plan, installed: Collection[str], client: RemoteClient) -> tuple[list[str], str]:
+    """A unit cannot start while a credential that it must load is missing. So find out now whether the service will write it."""
+    credentials = [each for each in plan.deliveries if each.credential]
+    if not (new := [each for each in credentials if each.name not in installed]):
+        return [], ""
+    maker, errors = OfferMaker(credentials), []
+    readings, outage = _read_configs(client, maker.configs)
+    offers = maker.make_offers(readings, readings.keys())
+    for delivery in new:
+        try:
+            if isinstance(offer := offers.get(delivery.name), Offer):
+                systemd.require_loadable(delivery.credential, offer.content, str(PurePath(plan.runtime_directory).parent))
+            elif offer:
+                errors.append(f"{delivery.name}: {offer}")
+        except (DeliveryError, OSError) as error:
+            errors.append(f"{delivery.name}: {error}")
+    return errors, outage
+
+
+def check_pending_value(plan: Plan, config: ConfigName, pending: ConfigName, client: RemoteClient) -> Findings:
+    """Whether the deliveries of `config` could take the value of `pending`. It runs no command, because that may be a login."""
+    maker = OfferMaker(plan.deliveries)
+    if config not in maker.configs:
+        return Findings([], [], "")
+    readings, outage = _read_configs(client, {*maker.configs, pending})
+    if outage:
+        return Findings([], [], outage)
+    present = maker.make_offers(readings, [config])
+    errors = []
+    for name, offer in maker.make_offers(readings | {config: readings[pending]}, [config]).items():
+        before, is_own = present[name], config in maker.configs_of(name)
+        if isinstance(offer, str) and (is_own or offer != before):
+            errors.append(f"{name}: {offer}")
+        elif isinstance(offer, Offer) and offer.warning and not (isinstance(before, Offer) and before.warning == offer.warning):
+            errors.append(f"{name}: {offer.warning}")
+    return Findings(errors, [], "")
+
+
+def _read_configs(client: RemoteClient, configs: Iterable[ConfigName]) -> tuple[Readings, str]:
+    readings: Readings = {}
+    for config in sorted(configs):
+        try:
+            readings[config] = client.get_config(*config)
+        except ConfigNotFound:
+            readings[config] = config.describe_absence()
+        except HoldfastError as error:
+            if not is_refusal(error):
+                return {}, describe_error(error)
+            readings[config] = describe_error(error)
+    return readings, ""
 
 
 def _check_host(delivery: Delivery, restarted: set[str]) -> None:
@@ -38,3 +122,17 @@ def _check_host(delivery: Delivery, restarted: set[str]) -> None:
         systemd.require_unit(delivery.unit, must_reload=False)
     if delivery.action:
         systemd.require_unit(delivery.action.unit, must_reload=delivery.action.unit not in restarted)
+    if delivery.check and shutil.which(delivery.check[0], path=_SYSTEM_PATH) is None:
+        raise DeliveryError(f"this host has no program {delivery.check[0]}. Next: install it, or correct `check`")
+
+
+def _check_place(delivery: Delivery) -> Iterator[str]:
+    if delivery.unit.endswith((".timer", ".target", ".path")):
+        yield f"{delivery.unit} starts no process, so it loads no credential. Next: name the service in `unit`"
+    if delivery.action is None:
+        return
+    unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))
+    properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve")
+    directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") == "no" else []
+    if any(dest.is_relative_to(PurePath("/run", each)) for each in directories):
+        yield f"systemd deletes this file whenever {unit} stops. Next: use another directory, or set RuntimeDirectoryPreserve=yes"

@@ -5,12 +5,14 @@ import grp
 import hashlib
 import os
 import pwd
+import re
 import stat
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import PurePath
 from typing import NamedTuple
 
+from ssod.deliveries.attributes import Attributes, read_attributes, read_mode, write_attributes
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Delivery
 
@@ -18,6 +20,7 @@ MAX_LINKS = 40
 # No delivered file is this large. The limit stops a user from filling the memory of the service.
 MAX_COMPARED_BYTES = 64 << 20
 _OPEN_DIRECTORY = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+_CREATE_FILE = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
 
 
 class Permissions(NamedTuple):
@@ -29,6 +32,7 @@ class Permissions(NamedTuple):
 class PresentFile(NamedTuple):
     content: bytes
     permissions: Permissions
+    attributes: Attributes
 
 
 def resolve_permissions(delivery: Delivery) -> Permissions:
@@ -53,6 +57,18 @@ def read_stamp(path: str) -> str:
     return f"{status.st_size}-{status.st_mtime_ns}-{status.st_uid}-{status.st_gid}-{status.st_mode:o}"
 
 
+def is_in_memory(path: str) -> bool:
+    """Whether a boot erases this path, which need not exist."""
+    real, kind = PurePath(os.path.realpath(os.path.dirname(path))), ""
+    with open("/proc/self/mounts", encoding="utf-8", errors="surrogateescape") as mounts:
+        longest = 0
+        for _, escaped, each, *_ in (line.split(" ") for line in mounts):
+            point = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), escaped)
+            if len(point) >= longest and real.is_relative_to(point):
+                longest, kind = len(point), each
+    return kind in ("tmpfs", "ramfs")
+
+
 class Destination:
     """A name in an open directory. Its methods raise OSError."""
 
@@ -75,33 +91,36 @@ class Destination:
             if not stat.S_ISREG(status.st_mode):
                 return None
             content = os.read(descriptor, min(status.st_size, MAX_COMPARED_BYTES))
-            return PresentFile(content, Permissions(status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode)))
+            attributes = read_attributes(descriptor) if status.st_nlink == 1 else {}
+            return PresentFile(
+                content, Permissions(status.st_uid, status.st_gid, read_mode(status.st_mode, attributes)), attributes
+            )
         finally:
             os.close(descriptor)
 
-    @contextmanager
-    def replacing(self, content: bytes, permissions: Permissions) -> Iterator[None]:
-        """Write the new file before the block. Give it its name after the block, unless the block raises."""
-        self._remove_staged()
-        flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
-        try:
-            with os.fdopen(os.open(self._staged, flags, 0o600, dir_fd=self._directory), "wb") as stream:
-                stream.write(content)
-                stream.flush()
-                os.fchown(stream.fileno(), permissions.uid, permissions.gid)
-                os.fchmod(stream.fileno(), permissions.mode)
-                os.fsync(stream.fileno())
-            yield
-            os.rename(self._staged, self._name, src_dir_fd=self._directory, dst_dir_fd=self._directory)
-        except BaseException:
-            with suppress(OSError):
-                self._remove_staged()
-            raise
-        os.fsync(self._directory)
+    def stage(self, file: PresentFile) -> None:
+        """Write the new file under another name."""
+        self.discard()
+        with os.fdopen(os.open(self._staged, _CREATE_FILE, 0o600, dir_fd=self._directory), "wb") as stream:
+            os.fchown(stream.fileno(), file.permissions.uid, file.permissions.gid)
+            write_attributes(stream.fileno(), file.permissions.mode, file.attributes)
+            stream.write(file.content)
+            stream.flush()
+            os.fsync(stream.fileno())
 
-    def _remove_staged(self) -> None:
+    def commit(self) -> None:
+        os.rename(self._staged, self._name, src_dir_fd=self._directory, dst_dir_fd=self._directory)
+
+    def discard(self) -> None:
         with suppress(FileNotFoundError):
             os.unlink(self._staged, dir_fd=self._directory)
+
+    def remove(self) -> None:
+        with suppress(FileNotFoundError):
+            os.unlink(self._name, dir_fd=self._directory)
+
+    def sync(self) -> None:
+        os.fsync(self._directory)
 
 
 @contextmanager

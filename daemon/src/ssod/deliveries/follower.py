@@ -25,7 +25,14 @@ Readings = dict[ConfigName, Config | str]
 class Outage(NamedTuple):
     """No server can answer."""
 
+    application: str
     reason: str
+
+
+class Contact(NamedTuple):
+    """A server has answered."""
+
+    application: str
 
 
 def describe_error(error: HoldfastError) -> str:
@@ -49,7 +56,7 @@ def watch_request(application: str, cursor: str | None) -> Request[Watched]:
 
 class Follower:
     def __init__(
-        self, client: RemoteClient, application: str, names: Collection[str], publish: Callable[[Readings | Outage], None]
+        self, client: RemoteClient, application: str, names: Collection[str], publish: Callable[[Readings | Outage | Contact], None]
     ) -> None:
         self._client = client
         self._application = application
@@ -70,7 +77,7 @@ class Follower:
                 if is_refusal(error):
                     self._publish({ConfigName(self._application, name): describe_error(error) for name in self._names})
                 else:
-                    self._publish(Outage(describe_error(error)))
+                    self._publish(Outage(self._application, describe_error(error)))
                     self._client.move_to_next_server()
                 time.sleep(self._pause)  # nothing reports that a server or a right is back
                 self._pause = min(self._pause * 2, MAX_RETRY_SECONDS)
@@ -80,7 +87,9 @@ class Follower:
         cursor = self._watch(None).cursor  # before the read, so that no change falls between the two
         self.read(self._names)
         self._pause = MIN_RETRY_SECONDS
+        self._publish(Contact(self._application))
         while not (answer := self._watch(cursor)).lost:
+            self._publish(Contact(self._application))
             cursor = answer.cursor
             # A change without a name is about all configurations. A change of the application may remove a field.
             changed = {

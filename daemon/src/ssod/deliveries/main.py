@@ -1,49 +1,56 @@
-"""Runs the service: one thread for each application, one for each running action, and this one for all decisions."""
+"""Runs the service: one thread for each application, one for each running job, and this one for all decisions."""
 
 import os
 import queue
 import random
+import signal
 import sys
 import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from pathlib import Path
 from typing import NoReturn
 
 from ssod.client.exchange import api_path
-from ssod.deliveries import systemd
-from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.follower import Follower
-from ssod.deliveries.plan import Plan, Verb
-from ssod.deliveries.service import ActionResult, DeliveryService, Event
+from ssod.deliveries import old_files
+from ssod.deliveries.certificate import explain_outage, read_expiry
+from ssod.deliveries.follower import Follower, Outage
+from ssod.deliveries.group import Job, Now, RetryRequested
+from ssod.deliveries.jobs import JobRunner
+from ssod.deliveries.metrics import REFRESH_SECONDS, MetricsWriter
+from ssod.deliveries.plan import Plan
+from ssod.deliveries.service import DeliveryService, JobResult, ServiceEvent, list_copies
+from ssod.deliveries.state import State, read_state, write_state
 from ssod.deliveries.template import ConfigName
 from ssod.remote import ClientConfig, RemoteClient
 from ssod.system.memory import protect_memory
 from ssod.system.sd_notify import SystemdNotifier
 
+# By default, a process ignores this signal. So it does not end a service that is starting, or one of release 0.3.0.
+RETRY_SIGNAL = signal.SIGURG
+
 
 class _RealHost:
-    monotonic = staticmethod(time.monotonic)
-    time = staticmethod(time.time)
-    random = staticmethod(random.random)
-    read_unit_state = staticmethod(systemd.read_unit_state)
+    remove_copy = staticmethod(old_files.remove_copy)
 
-    def __init__(self) -> None:
-        self.events = queue.SimpleQueue[Event | BaseException]()
+    def __init__(self, plan: Plan) -> None:
+        self.events = queue.SimpleQueue[ServiceEvent | BaseException]()
+        self._plan = plan
+        self._runner = JobRunner(plan)
+
+    def now(self) -> Now:
+        return Now(time.monotonic(), time.time(), random.random())  # noqa: S311  it only spreads restarts
 
     def log(self, message: str, *, is_problem: bool = False) -> None:
         priority = "<4>" if is_problem and "JOURNAL_STREAM" in os.environ else ""
         print(priority + " ".join(message.split()), file=sys.stderr, flush=True)
 
-    def start_action(self, verb: Verb, unit: str) -> None:
-        def act() -> None:
-            try:
-                systemd.refresh_unit(verb, unit)
-                self.events.put(ActionResult(unit, ""))
-            except DeliveryError as error:
-                self.events.put(ActionResult(unit, str(error)))
+    def save(self, state: State) -> None:
+        write_state(self._plan.state_file, state)
 
-        self.start_thread(act)
+    def start_job(self, group: str, job: Job, unit: str) -> None:
+        self.start_thread(lambda: self.events.put(JobResult(group, self._runner.run(job, unit))))
 
     def start_thread(self, work: Callable[[], None]) -> None:
         """An unexpected error ends the service, so that systemd starts it again."""
@@ -60,20 +67,29 @@ class _RealHost:
 def run_service(plan: Plan, config: ClientConfig) -> NoReturn:
     """Raises DeliveryError, OSError, SandboxOutdated."""
     protect_memory()
-    notifier, host = SystemdNotifier(), _RealHost()
-    service = DeliveryService(plan, host)
-    for application in {each.application for each in service.configs}:
+    notifier, host = SystemdNotifier(), _RealHost(plan)
+    signal.signal(RETRY_SIGNAL, lambda *_: host.events.put(RetryRequested()))
+    state = read_state(plan.state_file).in_boot(Path("/proc/sys/kernel/random/boot_id").read_text().strip())
+    old_files.remove_leftovers(plan, list_copies(state))
+    service, metrics = DeliveryService(plan, state, host), MetricsWriter(plan, config.certificate, host.log)
+    for application in service.contacts:
         names = sorted(each.name for each in service.configs if each.application == application)
         client = RemoteClient(config)
         for name in names:
             if (position := service.delivered_position(ConfigName(application, name))) is not None:
                 client.memory.accept(api_path("applications", application, "config", name), position)
         host.start_thread(Follower(client, application, names, host.events.put).run)
+    wait = service.run_due_work()
     notifier.report_ready(f"deliveries: {len(plan.deliveries)}")
     while True:
         with suppress(queue.Empty):
-            event = host.events.get(timeout=service.seconds_until_due())
-            if isinstance(event, BaseException):
-                raise event
-            service.handle(event)
-        service.run_due_work()
+            event = host.events.get(timeout=min(wait, REFRESH_SECONDS))
+            while True:
+                if isinstance(event, BaseException):
+                    raise event
+                if isinstance(event, Outage):
+                    event = event._replace(reason=explain_outage(event.reason, read_expiry(config.certificate), time.time()))
+                service.handle(event)
+                event = host.events.get_nowait()
+        wait = service.run_due_work()
+        metrics.update(service)

@@ -8,18 +8,24 @@ import msgspec
 from ssod.deliveries.template import Template, parse_template
 
 Verb = Literal["reload", "restart"]
+Seconds = Annotated[float, msgspec.Meta(ge=0)]
 
 
 class UnitAction(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What happens after a change. It happens at a random time within `spread` seconds."""
+    """What happens after a change. It happens at a random time within `spread`. Then the unit must work for `settle`. Otherwise,
+    with `revert`, the old files come back.
+    """
 
     verb: Verb
     unit: str
-    spread: Annotated[float, msgspec.Meta(ge=0)] = 0.0
+    spread: Seconds = 0.0
+    settle: Seconds = 15.0
+    revert: bool = True
 
 
 class Delivery(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One file. `template` is a list of lines, so that a diff is readable. In `validate`, `%s` is the new file.
+    """One file. `template` is a list of lines, so that a diff is readable. In `validate`, `%s` is a copy of the new file. `check`
+    sees the files in their real places.
 
     With `credential`, systemd-creds encrypts the file under this name, and `unit` loads it.
     """
@@ -34,10 +40,11 @@ class Delivery(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     unit: str = ""
     validate: tuple[str, ...] = ()
     action: UnitAction | None = None
+    check: tuple[str, ...] = ()
 
     def parse_template(self) -> Template:
         """Raises DeliveryError."""
-        return parse_template("".join(self.template))
+        return parse_template("".join(self.template), "" if self.credential else self.dest)
 
 
 class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -47,6 +54,7 @@ class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     state_directory: str
     runtime_directory: str
     deliveries: tuple[Delivery, ...]
+    metrics_file: str = ""
 
     @property
     def state_file(self) -> Path:

@@ -1,204 +1,171 @@
-"""Decides when a file is written, and when its unit is reloaded or restarted. Only one thread calls it.
+"""Passes events to the state machine of each group, saves the state, and starts the jobs. Only one thread calls it."""
 
-It records a pending action before it replaces the file. So the action also happens if the service is killed between the two.
-"""
-
-from collections.abc import Callable
-from contextlib import suppress
-from functools import partial
+from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
-from msgspec.structs import replace
-
-from ssod.client import Config
 from ssod.client.rank import Position
-from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.files import read_stamp
-from ssod.deliveries.follower import Outage, Readings
-from ssod.deliveries.plan import Delivery, Plan, Verb
-from ssod.deliveries.state import DeliveryRecord, PendingAction, State, read_state, write_state
+from ssod.deliveries import transitions
+from ssod.deliveries.follower import Contact, Outage, Readings
+from ssod.deliveries.group import (
+    Event,
+    Group,
+    Job,
+    Now,
+    Offered,
+    Prepared,
+    Replace,
+    Replaced,
+    Result,
+    RetryRequested,
+    group_key,
+    make_group,
+)
+from ssod.deliveries.offers import OfferMaker
+from ssod.deliveries.plan import Delivery, Plan
+from ssod.deliveries.state import State
 from ssod.deliveries.template import ConfigName
-from ssod.deliveries.writer import FileWriter
 
-# How often the service repeats what has failed on this host, and looks for files that somebody else has changed (seconds).
-RETRY_SECONDS = 30.0
-
-
-class ActionResult(NamedTuple):
-    """`problem` is empty if the action has worked."""
-
-    unit: str
-    problem: str
+# At most this many jobs run at once. One that has run for longer than the time may hang, and no longer counts (seconds).
+MAX_JOBS, SLOW_JOB_SECONDS = 8, 0.5
 
 
-Event = Readings | Outage | ActionResult
+class JobResult(NamedTuple):
+    group: str
+    result: Result
+
+
+ServiceEvent = Readings | Outage | Contact | JobResult | RetryRequested
 
 
 class Host(Protocol):
-    """Time, chance, the log and the units."""
+    """Time, chance, the log, the state file and the jobs."""
 
-    def monotonic(self) -> float: ...
-
-    def time(self) -> float: ...
-
-    def random(self) -> float: ...
+    def now(self) -> Now: ...
 
     def log(self, message: str, *, is_problem: bool = False) -> None: ...
 
-    def read_unit_state(self, unit: str) -> str: ...
+    def save(self, state: State) -> None:
+        """Raises OSError."""
 
-    def start_action(self, verb: Verb, unit: str) -> None:
-        """Returns at once. An ActionResult follows."""
+    def remove_copy(self, path: str) -> None: ...
+
+    def start_job(self, group: str, job: Job, unit: str) -> None:
+        """Returns at once. A JobResult follows."""
+
+
+def list_copies(state: State) -> set[str]:
+    return {old.copy for each in state.deliveries.values() for old in (each.undo, each.fallback) if old is not None and old.copy}
 
 
 class DeliveryService:
-    def __init__(self, plan: Plan, host: Host) -> None:
-        """Raises DeliveryError, OSError."""
+    def __init__(self, plan: Plan, state: State, host: Host) -> None:
+        """Raises DeliveryError."""
         self._plan = plan
         self._host = host
-        self._templates = {each.name: each.parse_template() for each in plan.deliveries}
-        self._writers = {each.name: FileWriter(each, plan.runtime_directory) for each in plan.deliveries}
+        self._offers = OfferMaker(plan.deliveries)
         self._readings: Readings = {}
-        self._outage = ""
-        self._next_retry = host.monotonic() + RETRY_SECONDS
-        # When each pending action begins. A unit whose action runs is in here only if it needs another one.
-        self._due: dict[str, float] = {}
-        self._running: set[str] = set()
-        before = read_state(plan.state_file)
-        records = {name: before.deliveries.get(name, DeliveryRecord()) for name in self._templates}
-        self._records = {name: replace(each, problem="", is_checked=False) for name, each in records.items()}
-        self._pending: dict[str, PendingAction] = {}
-        for unit in before.pending.keys() & {each.action.unit for each in plan.deliveries if each.action}:
-            self._pending[unit] = before.pending[unit]
-            self._schedule(unit, before.pending[unit].spread * host.random())
-        self._save()
+        self._outages: set[str] = set()
+        self._retries = state.retries
+        self._started_at: dict[str, float] = {}
+        self._copies = list_copies(state)
+        self._save_problem = ""
+        self._saved: State | None = None
+        self.state = state
+        self.contacts = dict.fromkeys((each.application for each in self.configs), 0.0)
+        members: dict[str, list[Delivery]] = {}
+        for delivery in plan.deliveries:
+            members.setdefault(group_key(delivery), []).append(delivery)
+        self._groups = {key: transitions.resume(make_group(each, state), host.now()) for key, each in members.items()}
 
     @property
     def configs(self) -> set[ConfigName]:
-        return {config for template in self._templates.values() for config in template.configs}
+        return self._offers.configs
+
+    @property
+    def groups(self) -> Iterable[Group]:
+        return self._groups.values()
 
     def delivered_position(self, config: ConfigName) -> Position | None:
-        """The newest that a file may have. No server may take it back, even after a restart of this service."""
-        name, records = str(config), self._records.values()
+        """The newest that a file may have had. No server may take it back, even after a restart of this service."""
+        name, records = str(config), self.state.deliveries.values()
         version = max((each.get(name, 0) for record in records for each in (record.versions, record.incoming)), default=0)
-        return (
-            Position(version, max((each.ranks[name] for each in records if name in each.ranks), default=None)) if version else None
-        )
+        rank = max((each.ranks[name] for each in records if name in each.ranks), default=None)
+        return Position(version, rank) if version else None
 
-    def seconds_until_due(self) -> float:
-        times = (due for unit, due in self._due.items() if unit not in self._running)
-        return max(0.0, min([self._next_retry, *times]) - self._host.monotonic())
-
-    def handle(self, event: Event) -> None:
-        """Raises SandboxOutdated."""
-        if isinstance(event, ActionResult):
-            self._finish_action(event)
+    def handle(self, event: ServiceEvent) -> None:
+        """Call `run_due_work` afterwards."""
+        if isinstance(event, JobResult):
+            del self._started_at[event.group]
+            if isinstance(event.result, Prepared):
+                self._copies.update(each.copy for each in event.result.files.values() if each.copy)
+            self._step(event.group, event.result)
+        elif isinstance(event, RetryRequested):
+            self._retries += 1
+            for key in self._groups:
+                self._step(key, event)
         elif isinstance(event, Outage):
-            if not self._outage:
+            if not self._outages:
                 self._host.log(f"no server can answer, so all files stay as they are: {event.reason}", is_problem=True)
-            self._outage = event.reason
-        else:
-            if self._outage:
+            self._outages.add(event.application)
+        elif isinstance(event, Contact):
+            self.contacts[event.application] = self._host.now().wall
+            if self._outages == {event.application}:
                 self._host.log("a server answers again")
-            self._outage = ""
-            self._readings |= event
-            self._deliver_all(lambda delivery: not event.keys().isdisjoint(self._templates[delivery.name].configs))
-
-    def run_due_work(self) -> None:
-        """Raises SandboxOutdated."""
-        if self._host.monotonic() >= self._next_retry:
-            self._next_retry = self._host.monotonic() + RETRY_SECONDS
-            self._deliver_all(self._needs_repair)
-        for unit in [unit for unit, due in self._due.items() if due <= self._host.monotonic() and unit not in self._running]:
-            del self._due[unit]
-            pending = self._pending[unit]
-            if pending.problem and pending.verb == "restart" and self._read_unit_state(unit) == "active":
-                self._finish_action(ActionResult(unit, ""))  # somebody else has started it since the failed attempt
-            else:
-                self._running.add(unit)
-                self._host.start_action(pending.verb, unit)
-
-    def _needs_repair(self, delivery: Delivery) -> bool:
-        record = self._records[delivery.name]
-        return bool(record.problem) or record.stamp != read_stamp(delivery.dest)
-
-    def _deliver_all(self, is_wanted: Callable[[Delivery], bool]) -> None:
-        deliveries = [each for each in self._plan.deliveries if is_wanted(each)]
-        for delivery in deliveries:
-            record = self._records[delivery.name]
-            try:
-                self._deliver(delivery, record)
-            except DeliveryError as error:
-                if str(error) != record.problem:
-                    self._host.log(f"{delivery.name} stays as it is: {error}", is_problem=True)
-                record.problem, record.is_checked = str(error), True
-        if deliveries:
-            self._save()
-
-    def _deliver(self, delivery: Delivery, record: DeliveryRecord) -> None:
-        template = self._templates[delivery.name]
-        readings = {name: self._readings.get(name) for name in template.configs}
-        if refusal := next((each for each in readings.values() if isinstance(each, str)), None):
-            raise DeliveryError(refusal)
-        configs = {name: each for name, each in readings.items() if isinstance(each, Config)}
-        if len(configs) < len(readings):
-            record.problem, record.is_checked = "", False
-            return
-        content = template.render({name: config.properties for name, config in configs.items()})
-        versions = {str(name): config.version for name, config in configs.items()}
-        ranks = {str(name): config.rank for name, config in configs.items() if config.rank is not None}
-        is_changed = self._writers[delivery.name].write(content, partial(self._record_replacement, delivery, versions, ranks))
-        record.versions, record.incoming, record.ranks = versions, {}, ranks
-        record.stamp, record.problem, record.is_checked = read_stamp(delivery.dest), "", True
-        if is_changed:
-            self._host.log(f"{delivery.name} has " + ", ".join(f"{name} version {each}" for name, each in record.versions.items()))
-
-    def _record_replacement(self, delivery: Delivery, versions: dict[str, int], ranks: dict[str, tuple[int, int]]) -> None:
-        """Record the versions and the pending action. Raises OSError. Then the file is not replaced."""
-        action, record = delivery.action, self._records[delivery.name]
-        record.incoming, record.ranks = versions, ranks
-        if action is None:
-            self._save()
-            return
-        unit, pending = action.unit, PendingAction(action.verb, action.spread)
-        waiting = self._pending.get(unit) if unit in self._due else None
-        if waiting is not None and (waiting.verb == "restart" or action.verb == "reload"):
-            pending = waiting  # it also loads this change
-        write_state(self._plan.state_file, State(self._plan.revision, self._records, self._pending | {unit: pending}))
-        self._pending[unit] = pending
-        # A unit that does not run loses nothing by its restart.
-        if not pending.spread or self._read_unit_state(unit) in ("failed", "inactive"):
-            self._schedule(unit, 0.0)
-        elif pending is not waiting or pending.problem:
-            self._schedule(unit, pending.spread * self._host.random())
-        pending.problem = ""
-
-    def _read_unit_state(self, unit: str) -> str:
-        with suppress(DeliveryError):  # the action will report it
-            return self._host.read_unit_state(unit)
-        return ""
-
-    def _schedule(self, unit: str, delay: float) -> None:
-        pending = self._pending[unit]
-        self._due[unit], pending.due_at = self._host.monotonic() + delay, self._host.time() + delay
-
-    def _finish_action(self, result: ActionResult) -> None:
-        self._running.discard(result.unit)
-        pending = self._pending[result.unit]
-        if result.unit in self._due:
-            return  # a file has changed again since the action began
-        if result.problem:
-            if result.problem != pending.problem:
-                self._host.log(f"the {pending.verb} of {result.unit} has failed: {result.problem}", is_problem=True)
-            pending.problem = result.problem
-            self._schedule(result.unit, RETRY_SECONDS)
+            self._outages.discard(event.application)
         else:
-            self._host.log(f"the {pending.verb} of {result.unit} is done")
-            del self._pending[result.unit]
-        self._save()
+            self._readings |= event
+            offers = self._offers.make_offers(self._readings, event.keys())
+            for key, group in self._groups.items():
+                if own := {name: offers[name] for name in group.records if name in offers}:
+                    self._step(key, Offered(own))
 
-    def _save(self) -> None:
-        try:
-            write_state(self._plan.state_file, State(self._plan.revision, self._records, self._pending))
-        except OSError as error:
-            self._host.log(f"{self._plan.state_file} cannot be written: {error.strerror}", is_problem=True)
+    def _step(self, key: str, event: Event) -> None:
+        self._set_group(key, transitions.step(self._groups[key], event, self._host.now()))
+
+    def _set_group(self, key: str, group: Group) -> None:
+        self._groups[key] = group
+        for message, is_problem in group.log:
+            self._host.log(message, is_problem=is_problem)
+
+    def run_due_work(self) -> float:
+        """Returns the seconds until there is more."""
+        now, started = self._host.now(), list[tuple[str, Job]]()
+        room = MAX_JOBS - sum(now.monotonic < each + SLOW_JOB_SECONDS for each in self._started_at.values())
+        for key in sorted(self._groups, key=lambda key: transitions.next_job_at(self._groups[key])):
+            if len(started) < room and transitions.next_job_at(self._groups[key]) <= now.monotonic:
+                self._set_group(key, transitions.start_job(self._groups[key], now))
+                started += [(key, job)] if (job := self._groups[key].running) is not None else []
+        self._save(now)
+        for key, job in started:
+            if isinstance(job, Replace) and self._save_problem:
+                self._step(key, Replaced({}, dict.fromkeys(job.offers, self._save_problem)))
+            else:
+                self._started_at[key] = now.monotonic
+                self._host.start_job(key, job, self._groups[key].rules.unit)
+        wait = min(map(transitions.next_job_at, self.groups), default=float("inf")) - now.monotonic
+        return max(wait, SLOW_JOB_SECONDS / 5 if len(started) >= room else 0.0)
+
+    def _save(self, now: Now) -> None:
+        self.state = State(
+            self._plan.revision,
+            {name: record for group in self.groups for name, record in group.records.items()},
+            {group.rules.unit: group.pending for group in self.groups if group.pending is not None},
+            self.state.boot,
+            any(transitions.is_busy(group, now) for group in self.groups),
+            [group.rules.unit for group in self.groups if now.monotonic < group.crash_loop_until],
+            self._retries,
+        )
+        if self.state != self._saved:
+            try:
+                self._host.save(self.state)
+            except OSError as error:
+                problem = f"{self._plan.state_file} cannot be written: {error.strerror}"
+                if problem != self._save_problem:
+                    self._host.log(problem, is_problem=True)
+                self._saved, self._save_problem = None, problem
+                return
+            self._saved, self._save_problem = self.state, ""
+        needed = list_copies(self.state)
+        for path in self._copies - needed:
+            self._host.remove_copy(path)
+        self._copies = needed

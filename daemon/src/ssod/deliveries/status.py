@@ -7,14 +7,16 @@ import msgspec
 
 from ssod.client import HoldfastError
 from ssod.client.exchange import Request, api_path
+from ssod.deliveries.certificate import describe_expiry, explain_outage
 from ssod.deliveries.follower import describe_error, is_refusal
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.state import DeliveryRecord, State
 from ssod.deliveries.template import Template
+from ssod.deliveries.units import UnitView
 from ssod.remote import RemoteClient
 from ssod.schemas.applications import ConfigLine, Configs
 
-DeliveryState = Literal["current", "pending", "behind", "waiting", "modified", "failed", "unit-failed"]
+DeliveryState = Literal["current", "pending", "behind", "waiting", "modified", "failed", "reverted", "unit-failed"]
 
 
 class ServerView(NamedTuple):
@@ -26,32 +28,35 @@ class ServerView(NamedTuple):
 
 
 class HostView(NamedTuple):
-    """`stamps` by the name of the delivery. `now` is in seconds since 1970."""
+    """`stamps` by the name of the delivery. `now` is in seconds since 1970, and `monotonic` is the clock of systemd."""
 
     state: State
     is_running: bool
     stamps: Mapping[str, str]
-    failed_units: frozenset[str]
+    units: Mapping[str, UnitView]
     now: float
+    monotonic: float
 
 
 class DeliveryStatus(msgspec.Struct, frozen=True):
-    """`versions` are those in the file, and `newest` those of the servers."""
+    """`versions` are those in the file, and `newest` those of the servers. A `warning` changes no exit code."""
 
     name: str
     state: DeliveryState
     versions: dict[str, int]
     newest: dict[str, int]
     detail: str
+    warning: str = ""
 
 
 class Status(msgspec.Struct, frozen=True):
-    """`revision` is that of the running service."""
+    """`revision` is that of the running service. `certificate` says when this host's certificate ends, if that is soon."""
 
     is_running: bool
     revision: str
     outage: str
     deliveries: list[DeliveryStatus]
+    certificate: str = ""
 
     @property
     def has_problem(self) -> bool:
@@ -74,13 +79,12 @@ def ask_servers(client: RemoteClient, templates: Iterable[Template]) -> ServerVi
     return ServerView(configs, refusals, "")
 
 
-def is_settled(plan: Plan, state: State, now: float) -> bool:
-    """Whether the service has compared every file, and has tried every action that is due."""
-    is_compared = state.revision == plan.revision and all(each.is_checked for each in state.deliveries.values())
-    return is_compared and all(each.problem or each.due_at > now for each in state.pending.values())
+def is_settled(plan: Plan, state: State) -> bool:
+    """Whether the service has compared every file, and has seen the result of each action that is due."""
+    return state.revision == plan.revision and not state.is_busy and all(each.is_checked for each in state.deliveries.values())
 
 
-def build_status(plan: Plan, host: HostView, servers: ServerView) -> Status:
+def build_status(plan: Plan, host: HostView, servers: ServerView, expiry: float | None) -> Status:
     deliveries = []
     for delivery in plan.deliveries:
         template, record = delivery.parse_template(), host.state.deliveries.get(delivery.name, DeliveryRecord())
@@ -88,40 +92,50 @@ def build_status(plan: Plan, host: HostView, servers: ServerView) -> Status:
         refusal = next(
             (servers.refusals[each.application] for each in template.configs if each.application in servers.refusals), ""
         )
-        state, detail = _judge_file(delivery, record, host, newest, refusal)
-        if state == "current" and host.state.revision != plan.revision:
+        state, detail = judge_delivery(delivery, host, newest)
+        if refusal:
+            state, detail = "failed", refusal
+        if state in ("current", "pending") and host.state.revision != plan.revision:
             state, detail = "waiting", "the service runs with earlier settings. Next: run site.yml"
-        if state == "current":
-            state, detail = _judge_unit(delivery, host)
-        deliveries.append(DeliveryStatus(delivery.name, state, record.versions, newest, detail))
-    return Status(host.is_running, host.state.revision if host.is_running else "", servers.outage, deliveries)
+        deliveries.append(DeliveryStatus(delivery.name, state, record.versions, newest, detail, record.warning))
+    revision, outage = host.state.revision if host.is_running else "", explain_outage(servers.outage, expiry, host.now)
+    return Status(host.is_running, revision, outage, deliveries, describe_expiry(expiry, host.now))
 
 
-def _judge_file(
-    delivery: Delivery, record: DeliveryRecord, host: HostView, newest: Mapping[str, int], refusal: str
-) -> tuple[DeliveryState, str]:
-    if refusal or record.problem:
-        return "failed", refusal or record.problem
-    if not record.versions:
-        return "waiting", "nothing is delivered yet"
-    if host.stamps[delivery.name] != record.stamp:
-        return "modified", "somebody else has changed or removed the file"
-    if any(version > record.versions.get(name, 0) for name, version in newest.items()):
+def judge_delivery(delivery: Delivery, host: HostView, newest: Mapping[str, int] | None = None) -> tuple[DeliveryState, str]:
+    record = host.state.deliveries.get(delivery.name, DeliveryRecord())
+    of_unit = _judge_unit(delivery.action.unit, host) if delivery.action else ("current", "")
+    of_file = _judge_file(record, host.stamps[delivery.name], newest or {})
+    # Without a server, the unit is still the one thing that is known.
+    return of_unit if of_file[0] == "current" or (of_file[0], of_unit[0]) == ("waiting", "unit-failed") else of_file
+
+
+def _judge_file(record: DeliveryRecord, stamp: str, newest: Mapping[str, int]) -> tuple[DeliveryState, str]:
+    if record.problem:
+        return "failed", record.problem
+    if record.reverted:
+        tried = ", ".join(f"{name} version {version}" for name, version in record.incoming.items())
+        return "reverted", f"with {tried}, {record.reverted}. Next: correct the value, or run `ssoctl deliver retry`"
+    if record.versions and stamp != record.stamp and record.undo is None:
+        conflict = ", again. Does the program write to it? To put it back, run `ssoctl deliver retry`" if record.is_repaired else ""
+        return "modified", f"somebody else has changed or removed the file{conflict}"
+    if record.versions and (record.undo or any(version > record.versions.get(name, 0) for name, version in newest.items())):
         return "behind", "the servers have a newer version"
-    if not record.is_checked:
-        return "waiting", "no server has confirmed this version since the service started"
+    if not record.versions or not record.is_checked:
+        unconfirmed = "no server has confirmed this version since the service started"
+        return "waiting", unconfirmed if record.versions else "nothing is delivered yet"
     return "current", ""
 
 
-def _judge_unit(delivery: Delivery, host: HostView) -> tuple[DeliveryState, str]:
-    if delivery.action is None:
-        return "current", ""
-    unit = delivery.action.unit
-    pending = host.state.pending.get(unit)
-    if pending is not None and not pending.problem:
-        return "pending", f"{pending.verb} of {unit} in {max(0, pending.due_at - host.now):.0f} s"
-    if pending is not None:
+def _judge_unit(name: str, host: HostView) -> tuple[DeliveryState, str]:
+    unit, pending = host.units[name], host.state.pending.get(name)
+    if pending is not None and pending.problem:
         return "unit-failed", pending.problem
-    if unit in host.failed_units:
-        return "unit-failed", f"{unit} has failed. Next: journalctl -u {unit}"
-    return "current", ""
+    if pending is not None and (host.is_running or not unit.is_down):
+        seconds = f"{max(0, pending.due_at - host.now):.0f} s"
+        return "pending", f"watching {name} for {seconds}" if pending.is_watching else f"{pending.verb} of {name} in {seconds}"
+    if unit.condition == "failed":
+        return "unit-failed", f"{name} has failed. Next: journalctl -u {name}"
+    if unit.is_crashing(host.monotonic) or (name in host.state.crash_loops and unit.restarts and unit.condition != "stopped"):
+        return "unit-failed", f"{name} crashes, and systemd has started it again {unit.restarts} times. Next: journalctl -u {name}"
+    return ("unit-failed", f"the state of {name} is not known: {unit.problem}") if unit.problem else ("current", "")

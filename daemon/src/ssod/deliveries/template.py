@@ -3,47 +3,26 @@
 It refuses a value that could end its place in the file, and so add settings of its own.
 """
 
-import json
 import re
-import shlex
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
-from urllib.parse import quote
 
 from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.escapes import ESCAPE_NAMES, ESCAPES, DoesNotFit, Place
+from ssod.deliveries.formats import Format, find_misreading, guess_format
 
 _NAME = r"[A-Za-z0-9][A-Za-z0-9._-]*"
 _PLACEHOLDER = re.compile(rf"@sso\([ \t]*({_NAME})/({_NAME})/({_NAME})[ \t]*(?:\|[ \t]*(\w+)[ \t]*)?\)")
 # Also matches likely typing errors, but not an address such as root@sso.example.com or user@sso:8080/a/b.
 _PLACEHOLDER_START = re.compile(rf"@[ \t]*sso[ \t]*\(|@sso[ \t]*[\[{{<][ \t]*{_NAME}/|(?<![\w@])sso\([ \t]*{_NAME}/", re.IGNORECASE)
-_QUOTED_TEXT = re.compile(r"""\\.|"(?:\\.|[^"\\])*"|'[^']*'""")
-_CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
-# These have a meaning in at least one common format.
-_SPECIAL_CHARACTER = re.compile(r"""[\s"'`\\$;#&<>|(){}\[\]]""")
-_SPECIAL_IN_URL = re.compile(r"[@/:?%]")
-_NOT_IN_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
-_XML_ENTITIES = {ord(each): f"&#{ord(each)};" for each in "'\t\n\r"} | {
-    ord("&"): "&amp;",
-    ord("<"): "&lt;",
-    ord(">"): "&gt;",
-    ord('"'): "&quot;",
-}
+_SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
+_YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
+_YAML_SCALAR_START = re.compile(r"[:-][ \t]+$")
+_YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
+_NGINX_DOLLAR = re.compile(r"^\s*geo\s+\$sso_dollar\b", re.MULTILINE)
 
-
-def _escape_json(value: str) -> str:
-    """JSON allows some control characters as they are, but YAML and TOML do not."""
-    return _CONTROL_CHARACTER.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False)[1:-1])
-
-
-_ESCAPES: dict[str, Callable[[str], str]] = {
-    "json": _escape_json,
-    "xml": lambda value: value.translate(_XML_ENTITIES),
-    "url": lambda value: quote(value, safe=""),
-    "shell": shlex.quote,
-    "raw": str,
-}
-_ESCAPE_NAMES = ", ".join(f"|{name}" for name in _ESCAPES)
+Values = Mapping["ConfigName", Mapping[str, str]]
 
 
 class ConfigName(NamedTuple):
@@ -62,25 +41,24 @@ class ConfigName(NamedTuple):
 
 @dataclass(frozen=True)
 class Placeholder:
-    """`escape` is empty if the placeholder names none. `is_alone`: its line has nothing else, except a line end."""
+    """`escape` is empty if the placeholder names none."""
 
     config: ConfigName
     field: str
     escape: str
     line: int
-    is_alone: bool
-    has_line_end: bool
-    is_in_url: bool
+    place: Place
 
-    def fill(self, properties: Mapping[str, str]) -> str:
-        name, value = f"{self.config}/{self.field}", properties.get(self.field)
-        if value is None:
+    def fill(self, properties: Mapping[str, str], file_format: Format) -> bytes:
+        if (value := properties.get(self.field)) is None:
             raise DeliveryError(self.describe_missing_field(properties))
-        if problem := self._find_problem(value):
-            raise DeliveryError(f"the value of {name} does not fit into line {self.line}: {problem}")
-        if self.escape == "raw" and self.is_alone and self.has_line_end:
-            return re.sub(r"\r?\n\Z", "", value)  # a PEM file gets no empty line
-        return _ESCAPES[self.escape](value) if self.escape else value
+        try:
+            written = ESCAPES[self.escape](value, self.place)
+            if (misreading := find_misreading(file_format, self.escape, self.place, value)) and misreading.is_certain:
+                raise DoesNotFit(misreading.reason)
+        except DoesNotFit as reason:
+            raise DeliveryError(f"the value of {self.config}/{self.field} does not fit into line {self.line}: {reason}") from None
+        return written.encode() if isinstance(written, str) else written
 
     def describe_missing_field(self, fields: Iterable[str]) -> str:
         words = " ".join(self.config)
@@ -89,22 +67,11 @@ class Placeholder:
             f" the name. If the field was removed by mistake, run `ssoctl config rollback {words}`. Otherwise, give it a value"
         )
 
-    def _find_problem(self, value: str) -> str | None:
-        if self.escape == "":
-            if not value or _CONTROL_CHARACTER.search(value) or _SPECIAL_CHARACTER.search(value):
-                return f"it is empty, or has a space, a quote or another special character. Add one of {_ESCAPE_NAMES}"
-            if self.is_in_url and _SPECIAL_IN_URL.search(value):
-                return "it has a character with a meaning in URLs. Add |url, or |raw"
-        if self.escape == "raw" and not self.is_alone and _CONTROL_CHARACTER.search(value.replace("\t", "")):
-            return "it has a line break or a control character. For a value with several lines, put the placeholder on its own line"
-        if (self.escape == "xml" and _NOT_IN_XML.search(value)) or (self.escape == "shell" and "\0" in value):
-            return f"it has a control character that |{self.escape} cannot write"
-        return None
-
 
 @dataclass(frozen=True)
 class Template:
     parts: tuple[str | Placeholder, ...]
+    file_format: Format
 
     @property
     def placeholders(self) -> list[Placeholder]:
@@ -114,59 +81,101 @@ class Template:
     def configs(self) -> list[ConfigName]:
         return sorted({each.config for each in self.placeholders})
 
-    def render(self, values: Mapping[ConfigName, Mapping[str, str]]) -> bytes:
+    def render(self, values: Values) -> bytes:
         """`values` has one version of each configuration. Raises DeliveryError."""
-        content = "".join(part if isinstance(part, str) else part.fill(values[part.config]) for part in self.parts)
-        if not content.strip():
+        parts = (
+            part.encode() if isinstance(part, str) else part.fill(values[part.config], self.file_format) for part in self.parts
+        )
+        if not (content := b"".join(parts)).strip():
             raise DeliveryError("the file would be empty. Next: give the field a value")
-        return content.encode()
+        return content
+
+    def find_warnings(self, values: Values) -> list[str]:
+        """For values that `render` accepts, and that the program may still misread."""
+        return [
+            f"the value of {each.config}/{each.field} in line {each.line}: {misreading.reason}"
+            for each in self.placeholders
+            if (misreading := find_misreading(self.file_format, each.escape, each.place, values[each.config][each.field]))
+        ]
 
 
-def parse_template(text: str) -> Template:
+class _LineScanner:
+    """Follows the quotes, URLs and colons in the text of one line. It reads each character once."""
+
+    def __init__(self) -> None:
+        self.quote = ""
+        self.is_in_url = self.is_in_query = False
+        self.colons = 0
+        self._has_other_syntax = False
+
+    def read(self, text: str) -> None:
+        """A placeholder follows the text."""
+        escaped = -1
+        for match in _SYNTAX.finditer(text):
+            mark, is_escaped = match[0], match.start() == escaped
+            if mark == "\\" and not is_escaped and self.quote != "'":
+                escaped = match.end()
+            elif mark in "\"'" and not is_escaped and self.quote in ("", mark):
+                self.quote = "" if self.quote else mark
+            self.colons += mark == ":" and not is_escaped
+            self._has_other_syntax |= mark.isspace() or mark in "\"'" or mark == "://"
+            self.is_in_url = mark == "://" or (self.is_in_url and not mark.isspace() and mark not in "\"'")
+            self.is_in_query = self.is_in_url and (self.is_in_query or mark == "?")
+
+    @property
+    def field_number(self) -> int:
+        return 0 if self._has_other_syntax else self.colons
+
+
+def parse_template(text: str, dest: str = "") -> Template:
     """Raises DeliveryError."""
     parts: list[str | Placeholder] = []
+    has_nginx_dollar, above = bool(_NGINX_DOLLAR.search(text)), ""
     for number, line in enumerate(re.split(r"(?<=\n)", text), 1):
-        position, before = 0, ""
-        while start := _PLACEHOLDER_START.search(line, position):
-            match = _PLACEHOLDER.match(line, start.start())
-            if match is None:
-                raise DeliveryError(f"line {number} has a wrong placeholder. Next: write @sso(APPLICATION/CONFIGURATION/FIELD)")
-            parts.append(line[position : match.start()])
-            before += line[position : match.start()]
-            parts.append(_parse_placeholder(match, number, before))
-            position, before = match.end(), before + "x"
-        parts.append(line[position:])
-    template = Template(tuple(part for part in parts if part))
+        header = _YAML_BLOCK_HEADER.search(above)
+        parts += _parse_line(line, number, Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar))
+        above = line
+    template = Template(tuple(part for part in parts if part), guess_format(dest))
     if not template.placeholders:
         raise DeliveryError("the template has no placeholder. Next: write @sso(APPLICATION/CONFIGURATION/FIELD) for each value")
+    if binary := next((each for each in template.placeholders if each.escape == "base64decode"), None):
+        if any(part is not binary and (isinstance(part, Placeholder) or part.strip()) for part in template.parts):
+            raise DeliveryError(f"line {binary.line} has |base64decode, which makes the whole file. Next: remove all other text")
+        return Template((binary,), "")
     return template
 
 
-def _parse_placeholder(match: re.Match[str], line: int, before: str) -> Placeholder:
-    escape, open_quote = match[4] or "", _find_open_quote(before)
-    if escape and escape not in _ESCAPES:
-        raise DeliveryError(f"line {line} has the unknown escape |{escape}. Next: use one of {_ESCAPE_NAMES}")
-    if escape == "json" and open_quote != '"':
-        raise DeliveryError(f'line {line} has |json outside of a string. Next: write "{match[0]}", with the double quotes')
-    if escape == "shell" and open_quote:
+def _parse_line(line: str, number: int, place: Place) -> Iterator[str | Placeholder]:
+    position, scanner, stripped = 0, _LineScanner(), line.strip()
+    while start := _PLACEHOLDER_START.search(line, position):
+        if (match := _PLACEHOLDER.match(line, start.start())) is None:
+            raise DeliveryError(f"line {number} has a wrong placeholder. Next: write @sso(APPLICATION/CONFIGURATION/FIELD)")
+        yield (before := line[position : match.start()])
+        scanner.read(before)
+        position, is_alone = match.end(), stripped == match[0]
+        is_whole_scalar = not scanner.quote and _YAML_SCALAR_START.search(before[-80:]) and _YAML_SCALAR_END.match(line, position)
+        own_place = place._replace(
+            is_alone=is_alone,
+            has_line_end=line.endswith("\n"),
+            indent=before if is_alone else "",
+            quote=scanner.quote,
+            is_in_url=scanner.is_in_url,
+            is_in_query=scanner.is_in_query,
+            is_whole_scalar=bool(is_whole_scalar),
+            field_number=scanner.field_number,
+        )
+        yield _check_escape(Placeholder(ConfigName(match[1], match[2]), match[3], match[4] or "", number, own_place), match[0])
+    yield line[position:]
+
+
+def _check_escape(placeholder: Placeholder, text: str) -> Placeholder:
+    escape, line, place = placeholder.escape, placeholder.line, placeholder.place
+    if escape not in ESCAPES:
+        raise DeliveryError(f"line {line} has the unknown escape |{escape}. Next: use one of {ESCAPE_NAMES}")
+    if escape in ("json", "nginx") and place.quote != '"':
+        raise DeliveryError(f'line {line} has |{escape} outside of a string. Next: write "{text}", with the double quotes')
+    if escape == "shell" and place.quote:
         raise DeliveryError(f"line {line} has |shell inside of quotes. Next: remove the quotes, because |shell adds its own")
-    return Placeholder(
-        ConfigName(match[1], match[2]),
-        match[3],
-        escape,
-        line,
-        is_alone=match.string.strip() == match[0],
-        has_line_end=match.string.endswith("\n"),
-        is_in_url=bool(re.search(r"://[^\s\"']*$", before)),
-    )
-
-
-def _find_open_quote(text: str) -> str:
-    """The quote that is still open at the end of the text, if any."""
-    position = 0
-    while found := re.compile(r"""["'\\]""").search(text, position):
-        closed = _QUOTED_TEXT.match(text, found.start())
-        if closed is None:
-            return found[0].strip("\\")
-        position = closed.end()
-    return ""
+    if escape == "indent" and not (place.is_alone and place.indent):
+        raise DeliveryError(f"line {line} has |indent. Next: put the placeholder on a line of its own, with spaces before it")
+    return placeholder

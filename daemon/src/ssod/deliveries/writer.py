@@ -1,15 +1,15 @@
-"""Brings the file of one delivery up to date, or leaves it as it is."""
+"""Compares, replaces and restores the file of one delivery. The methods raise DeliveryError and SandboxOutdated."""
 
 import errno
 import os
 import tempfile
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError, SandboxOutdated
-from ssod.deliveries.files import open_destination, resolve_permissions
+from ssod.deliveries.files import Destination, PresentFile, open_destination, resolve_permissions
 from ssod.deliveries.plan import Delivery
 
 
@@ -18,45 +18,105 @@ class FileWriter:
         self._delivery = delivery
         self._runtime_directory = runtime_directory
         self._has_validated = False
-        self._was_read_only = False
+        self._had_directory = self._was_read_only = False
         with suppress(OSError):
             self._was_read_only = bool(os.statvfs(os.path.dirname(delivery.dest)).f_flag & os.ST_RDONLY)
+            self._had_directory = True
 
-    def write(self, content: bytes, before_change: Callable[[], None]) -> bool:
-        """Returns whether the content has changed. `before_change` runs when only the rename is left.
-
-        Raises DeliveryError, SandboxOutdated.
-        """
-        delivery = self._delivery
-        permissions = resolve_permissions(delivery)
+    @contextmanager
+    def _destination(self) -> Iterator[Destination]:
+        dest = self._delivery.dest
         try:
-            with open_destination(delivery.dest) as destination:
-                present = destination.read()
-                is_changed = present is None or self._open(present.content) != content
-                # Also check a current file once. Otherwise, a wrong command would be noticed only when a password has changed.
-                if delivery.validate and (is_changed or not self._has_validated):
-                    self._validate(content)
-                    self._has_validated = True
-                if present is not None and not is_changed and present.permissions == permissions:
-                    return False
-                stored = systemd.encrypt_credential(delivery.credential, content) if delivery.credential else content
-                with destination.replacing(stored, permissions):
-                    if is_changed:
-                        before_change()
+            with open_destination(dest) as destination:
+                yield destination
         except OSError as error:
-            if error.errno == errno.EROFS and not self._was_read_only:
-                raise SandboxOutdated(delivery.dest) from None
+            # The unit of the service makes the directories below /run.
+            is_made_at_start = error.errno == errno.ENOENT and self._had_directory and dest.startswith(("/run/", "/var/run/"))
+            if is_made_at_start or (error.errno == errno.EROFS and not self._was_read_only):
+                raise SandboxOutdated(dest) from None
             next_step = ". Next: create its directory, or run site.yml" if error.errno == errno.ENOENT else ""
-            raise DeliveryError(f"{delivery.dest} cannot be written: {error.strerror}{next_step}") from None
-        return is_changed
+            raise DeliveryError(f"{dest} cannot be written: {error.strerror}{next_step}") from None
+
+    def prepare(self, content: bytes) -> tuple[PresentFile | None, bool]:
+        """Validates the content. Returns the present file, and whether its content differs. If not, corrects its permissions."""
+        permissions = resolve_permissions(self._delivery)
+        with self._destination() as destination:
+            present = destination.read()
+        is_changed = present is None or self._open(present.content) != content
+        # Also check a current file once. Otherwise, a wrong command would be noticed only when a password has changed.
+        if is_changed or not self._has_validated:
+            self._validate(content)
+            self._has_validated = True
+        if present is not None and not is_changed and present.permissions != permissions:
+            self.write(content, lambda: None)
+        return present, is_changed
+
+    def stage(self, content: bytes) -> None:
+        """Call `commit` or `discard` afterwards."""
+        name = self._delivery.credential
+        self._stage_stored(systemd.encrypt_credential(name, content) if name else content)
+
+    def _stage_stored(self, stored: bytes) -> None:
+        permissions = resolve_permissions(self._delivery)
+        with self._destination() as destination:
+            present = destination.read()
+            # Whoever may write to the directory could plant a file whose ACL lets him read.
+            is_trusted = present is not None and present.permissions.uid in (0, permissions.uid)
+            destination.stage(PresentFile(stored, permissions, present.attributes if present and is_trusted else {}))
+
+    def commit(self) -> None:
+        """Call `sync` afterwards."""
+        with self._destination() as destination:
+            destination.commit()
+
+    def sync(self) -> None:
+        with self._destination() as destination:
+            destination.sync()
+
+    def discard(self) -> None:
+        """Raises nothing."""
+        with suppress(DeliveryError, OSError), open_destination(self._delivery.dest) as destination:
+            destination.discard()
+
+    def write(self, content: bytes, before_rename: Callable[[], None]) -> None:
+        try:
+            self.stage(content)
+            before_rename()
+            self.commit()
+        finally:
+            self.discard()
+        self.sync()
+
+    def restore(self, stored: bytes | None) -> None:
+        """`stored` is from `prepare`. None removes the file, except a credential: its unit could not start without one."""
+        if not os.path.isdir(os.path.dirname(self._delivery.dest)):
+            return
+        try:
+            with self._destination() as destination:
+                if stored is None and not self._delivery.credential:
+                    destination.remove()
+                present = destination.read()
+            if stored is not None and (present is None or present.content != stored):
+                self._stage_stored(stored)
+                self.commit()
+        finally:
+            self.discard()
+        self.sync()
 
     def _open(self, stored: bytes) -> bytes | None:
         return systemd.decrypt_credential(self._delivery.credential, stored) if self._delivery.credential else stored
 
     def _validate(self, content: bytes) -> None:
         """Check a copy that only root can reach. The owner of the real directory could replace the file, and root would read it."""
-        with tempfile.TemporaryDirectory(dir=self._runtime_directory) as directory:
-            copy = Path(directory, os.path.basename(self._delivery.dest))
-            copy.touch(0o600)
-            copy.write_bytes(content)
-            systemd.validate(self._delivery.validate, str(copy))
+        delivery = self._delivery
+        try:
+            if delivery.credential:
+                systemd.require_loadable(delivery.credential, content, self._runtime_directory)
+            if delivery.validate:
+                with tempfile.TemporaryDirectory(prefix="validate-", dir=self._runtime_directory) as directory:
+                    copy = Path(directory, os.path.basename(delivery.dest))
+                    copy.touch(0o600)
+                    copy.write_bytes(content)
+                    systemd.validate(delivery.validate, str(copy))
+        except OSError as error:
+            raise DeliveryError(f"a copy to be checked cannot be written to {self._runtime_directory}: {error.strerror}") from None

@@ -2,6 +2,8 @@
 
 import os
 import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Annotated
 
@@ -16,20 +18,25 @@ from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import client_config_path
 from ssod.cli.common.tables import build_table
 from ssod.cli.common.tls_transport import UNREACHABLE_NEXT_STEP, load_client_config
+from ssod.core.pending import PENDING_SUFFIX
 from ssod.deliveries import systemd
-from ssod.deliveries.check import find_plan_errors
+from ssod.deliveries.certificate import explain_outage, read_expiry
+from ssod.deliveries.check import check_pending_value, check_plan
 from ssod.deliveries.errors import DeliveryError, SandboxOutdated
 from ssod.deliveries.files import read_stamp
-from ssod.deliveries.main import run_service
+from ssod.deliveries.main import RETRY_SIGNAL, run_service
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.state import is_state_locked, lock_state, read_state
+from ssod.deliveries.state import State, find_lock_holder, lock_state, read_state
 from ssod.deliveries.status import HostView, Status, ask_servers, build_status, is_settled
+from ssod.deliveries.template import ConfigName
 from ssod.remote import RemoteClient
 
 DEFAULT_PLAN = Path("/etc/ssoctl/deliveries.json")
 SERVICE = "holdfast-deliver.service"
 # Seconds between two reads of the state file, for --wait.
 STATE_POLL_SECONDS = 0.1
+# How long `retry` waits until the service has begun, and for the result besides the watches (seconds).
+RETRY_ANSWER_SECONDS, RETRY_RESULT_SECONDS = 10, 120
 
 app = typer.Typer()
 
@@ -56,17 +63,76 @@ def deliver(context: typer.Context, file: PlanFile = DEFAULT_PLAN) -> None:
 
 
 @app.command()
-def check(file: PlanFile = DEFAULT_PLAN) -> None:
+def check(
+    file: PlanFile = DEFAULT_PLAN,
+    pending: Annotated[
+        str | None,
+        typer.Option("--pending", metavar="APP/NAME", help="Only check that the pending value of this configuration fits."),
+    ] = None,
+) -> None:
     """Check the templates, the owners, the units, this host's rights, and that each field has a value. Changes nothing."""
-    plan = _read_plan(file)
-    errors, outage = find_plan_errors(plan, RemoteClient(load_client_config(client_config_path())))
-    if errors:
-        raise CommandRefused("these deliveries cannot work", conditions=errors)
-    if outage:
+    plan, config = _read_plan(file), load_client_config(client_config_path())
+    if pending is None:
+        found = check_plan(plan, _list_installed(plan), RemoteClient(config))
+    elif pending.count("/") == 1:
+        names = (ConfigName(*each.split("/")) for each in (pending, pending + PENDING_SUFFIX))
+        found = check_pending_value(plan, next(names), next(names), RemoteClient(config))
+    else:
+        raise UsageError(f"--pending is {pending}", next_step="write APPLICATION/CONFIGURATION")
+    if found.errors:
+        raise CommandRefused("these deliveries cannot work", conditions=found.errors)
+    if outage := explain_outage(found.outage, read_expiry(config.certificate), time.time()):
         raise SsodUnreachable(
             f"no server can say whether the rights and the values exist: {outage}", next_step=UNREACHABLE_NEXT_STEP
         )
+    for warning in found.warnings:
+        echo(f"warning: {warning}")
     echo(f"deliveries that can work: {len(plan.deliveries)}")
+
+
+def _list_installed(plan: Plan) -> list[str]:
+    with _reading_state():
+        return list(read_state(plan.state_file).deliveries)
+
+
+@app.command()
+def retry(file: PlanFile = DEFAULT_PLAN) -> None:
+    """Try the newest values again now, after a revert or a failure. This may restart units. Ends like `status`."""
+    plan = _read_plan(file)
+    with _reading_state():
+        before, service = read_state(plan.state_file), find_lock_holder(plan.lock_file)
+        if not service or before.revision != plan.revision:
+            raise CommandRefused("the service is stopped, or has earlier settings", next_step=f"systemctl restart {SERVICE}")
+        os.kill(service, RETRY_SIGNAL)
+        if not _wait_for_state(plan, RETRY_ANSWER_SECONDS, lambda state: state.retries > before.retries):
+            raise TemporaryError("the service does not answer", next_step=f"journalctl -u {SERVICE}")
+        echo("the service tries the newest values, and watches their units")
+        longest = max((each.action.settle for each in plan.deliveries if each.action), default=0.0)
+        _wait_for_state(plan, RETRY_RESULT_SECONDS + 2 * longest, _has_results)
+    status(file)
+
+
+def _has_results(state: State) -> bool:
+    return not state.is_busy and all(each.problem and not each.is_watching for each in state.pending.values())
+
+
+def _wait_for_state(plan: Plan, seconds: float, is_done: Callable[[State], bool]) -> bool:
+    deadline = time.monotonic() + seconds
+    while not is_done(read_state(plan.state_file)):
+        if time.monotonic() >= deadline:
+            return False
+        time.sleep(STATE_POLL_SECONDS)  # the service only writes the file
+    return True
+
+
+@contextmanager
+def _reading_state() -> Iterator[None]:
+    try:
+        yield
+    except PermissionError as error:
+        raise NotAllowed(f"your user may not use {error.filename or 'the service'}", next_step="run this as root") from None
+    except (DeliveryError, OSError) as error:
+        raise UsageError(f"the state of the deliveries cannot be read: {error}") from None
 
 
 @app.command()
@@ -79,20 +145,13 @@ def status(
 ) -> None:
     """Show each delivery with its version.
 
-    Ends with 1 if one has failed or is behind, or if the service is stopped. Otherwise, it ends with 6 if no server answers.
+    Ends with 1 if one needs attention, or if the service is stopped. Otherwise, it ends with 6 if no server answers.
     """
-    plan = _read_plan(file)
-    client = RemoteClient(load_client_config(client_config_path()))
-    try:
-        deadline = time.monotonic() + wait
-        while time.monotonic() < deadline and not is_settled(plan, read_state(plan.state_file), time.time()):
-            time.sleep(STATE_POLL_SECONDS)  # the service only writes the file
-        servers = ask_servers(client, [each.parse_template() for each in plan.deliveries])
-        found = build_status(plan, _read_host(plan), servers)
-    except PermissionError as error:
-        raise NotAllowed(f"your user may not read {error.filename}", next_step="run this as root") from None
-    except (DeliveryError, OSError) as error:
-        raise UsageError(f"the state of the deliveries cannot be read: {error}") from None
+    plan, config = _read_plan(file), load_client_config(client_config_path())
+    with _reading_state():
+        _wait_for_state(plan, wait, lambda state: is_settled(plan, state))
+        servers = ask_servers(RemoteClient(config), [each.parse_template() for each in plan.deliveries])
+        found = build_status(plan, _read_host(plan), servers, read_expiry(config.certificate))
     if as_json:
         print_indented_json(msgspec.json.encode(found))
     else:
@@ -112,14 +171,12 @@ def _read_plan(file: Path) -> Plan:
 
 
 def _read_host(plan: Plan) -> HostView:
-    units = {each.action.unit for each in plan.deliveries if each.action}
-    return HostView(
-        read_state(plan.state_file),
-        is_state_locked(plan.lock_file),
-        {each.name: read_stamp(each.dest) for each in plan.deliveries},
-        frozenset(unit for unit in units if systemd.read_unit_state(unit) == "failed"),
-        time.time(),
-    )
+    """A file that the service replaces during this read would look like somebody else's change."""
+    units = {unit: systemd.read_unit(unit) for unit in {each.action.unit for each in plan.deliveries if each.action}}
+    while True:
+        state, stamps = read_state(plan.state_file), {each.name: read_stamp(each.dest) for each in plan.deliveries}
+        if state.deliveries == read_state(plan.state_file).deliveries:
+            return HostView(state, find_lock_holder(plan.lock_file) is not None, stamps, units, time.time(), time.monotonic())
 
 
 def _print_status(found: Status) -> None:
@@ -131,6 +188,11 @@ def _print_status(found: Status) -> None:
         ]
         rows.append((each.name, each.state, ", ".join(versions) or None, each.detail))
     print_table(build_table(("delivery", "state", "version", "detail"), rows))
+    for each in found.deliveries:
+        if each.warning:
+            echo(f"warning: {each.name}: {each.warning}")
+    if found.certificate not in ("", found.outage):
+        echo(f"warning: {found.certificate}")
     if not found.is_running:
         echo(f"the service is stopped, so no change arrives. Next: systemctl start {SERVICE}")
     if found.outage:

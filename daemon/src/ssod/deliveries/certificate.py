@@ -1,0 +1,51 @@
+"""Reads when this host's certificate ends. It loads no library for that, because the service must stay small."""
+
+import base64
+import re
+from datetime import UTC, datetime
+from pathlib import Path
+
+WARNING_SECONDS = 30 * 86_400
+_NEXT_STEP = "Next: run renew_certificates.yml"
+_PEM = re.compile(rb"-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----", re.DOTALL)
+_VERSION_TAG, _UTC_TIME_TAG = 0xA0, 0x17
+
+
+def _split_der(data: bytes) -> list[tuple[int, bytes]]:
+    """The tag and the content of each element."""
+    elements = []
+    while data:
+        start = 2 + (data[1] & 0x7F if data[1] & 0x80 else 0)
+        end = start + (int.from_bytes(data[2:start]) if data[1] & 0x80 else data[1])
+        elements.append((data[0], data[start:end]))
+        data = data[end:]
+    return elements
+
+
+def _read_not_after(der: bytes) -> float:
+    """RFC 5280, section 4.1: the validity follows the serial number, the algorithm and the issuer."""
+    fields = [content for tag, content in _split_der(_split_der(_split_der(der)[0][1])[0][1]) if tag != _VERSION_TAG]
+    tag, text = _split_der(fields[3])[1]
+    century = (b"19" if text >= b"50" else b"20") if tag == _UTC_TIME_TAG else b""
+    return datetime.strptime((century + text).decode(), "%Y%m%d%H%M%SZ").replace(tzinfo=UTC).timestamp()
+
+
+def read_expiry(path: str) -> float | None:
+    """Of the certificate in the file that ends first, in seconds since 1970. None if the file cannot be read."""
+    try:
+        return min(_read_not_after(base64.b64decode(each)) for each in _PEM.findall(Path(path).read_bytes()))
+    except (OSError, ValueError, IndexError):
+        return None
+
+
+def describe_expiry(expiry: float | None, now: float) -> str:
+    """Empty while there is enough time."""
+    if expiry is None or expiry - now > WARNING_SECONDS:
+        return ""
+    verb = "has expired" if expiry <= now else "expires"
+    return f"this host's certificate {verb} at {datetime.fromtimestamp(expiry, UTC):%Y-%m-%dT%H:%M:%SZ}. {_NEXT_STEP}"
+
+
+def explain_outage(reason: str, expiry: float | None, now: float) -> str:
+    """A server closes the connection of an expired certificate, which looks like its own fault."""
+    return describe_expiry(expiry, now) if reason and expiry is not None and expiry <= now else reason

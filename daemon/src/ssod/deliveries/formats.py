@@ -1,0 +1,77 @@
+"""Finds values that pass their escape, and that the program would still read differently. The name of the file tells its format.
+
+A value is refused only if it is certain to be misread. Otherwise, the file may work, and gets a warning.
+"""
+
+import os
+import re
+from typing import Literal, NamedTuple
+
+from ssod.deliveries.escapes import Place
+
+Format = Literal["pgpass", "yaml", "properties", "nginx", ""]
+
+_FORMATS: dict[Format, str] = {
+    "pgpass": r"/([^/]*\.)?pgpass(\.conf)?$",
+    "yaml": r"\.ya?ml$",
+    "properties": r"\.properties$",
+    "nginx": r"/(nginx|openresty)(/.*)?\.conf$|/nginx/(sites-\w+|snippets)/",
+}
+_PGPASS_PASSWORD_FIELD = 4
+# YAML 1.1 or 1.2 reads these as a number, a date, a truth value or null, or as syntax.
+_SPECIAL_IN_YAML = re.compile(
+    r"[-+]?(0[xob][\da-f_]+|\.?\d[\d_.:]*(e[-+]?\d+)?|\.inf|\.nan)|\d{4}-\d\d?-\d\d?t.*|y|n|yes|no|on|off|true|false|null|[-~=?]|[*!%@,].*|.*:",
+    re.IGNORECASE,
+)
+# These are written in the same way again. A port or a switch is meant to be read as one.
+_CANONICAL_IN_YAML = re.compile(r"0|-?[1-9]\d*|true|false|\d+(\.\d+){2,}(:\d+)?")
+
+
+class Misreading(NamedTuple):
+    reason: str
+    is_certain: bool = False
+
+
+def guess_format(dest: str) -> Format:
+    return next((name for name, pattern in _FORMATS.items() if re.search(pattern, os.path.join("/", dest))), "")
+
+
+def find_misreading(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+    if escape == "indent" or (escape == "raw" and place.is_alone):
+        return _check_lines(file_format, escape, place, value)
+    if file_format == "nginx" and escape in ("json", "raw") and "$" in value:
+        return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
+    return _check_unescaped(file_format, escape, place, value) if escape in ("", "raw") else None
+
+
+def _check_unescaped(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+    if place.is_in_query and "+" in value:
+        return Misreading("a server may read its plus sign as a space. Add |url")
+    if file_format == "pgpass" and place.field_number == _PGPASS_PASSWORD_FIELD and re.search(r"[\\:]", value):
+        return Misreading("libpq reads its colon or backslash as syntax. Add |pgpass", is_certain="\\" not in value)
+    if (file_format, escape, place.field_number) == ("", "", _PGPASS_PASSWORD_FIELD) and ":" in value:
+        return Misreading("if this is a password file of PostgreSQL, the password ends at its colon. Add |pgpass, or |raw")
+    if file_format == "properties" and re.search(r"\\|\A\s|[^\x00-\x7f]", value):
+        return Misreading("Java may change its backslash, its first space, or a character outside of ASCII. Add |properties")
+    if file_format == "yaml" and place.is_whole_scalar and _is_misread_by_yaml(value):
+        return Misreading('YAML may not read it as this text. Write "...|json", with the double quotes')
+    return None
+
+
+def _is_misread_by_yaml(value: str) -> bool:
+    is_special = _SPECIAL_IN_YAML.fullmatch(value) or re.search(r"""\A[\s"'&|>#`{}\[\]]|\s\Z|\t|: | #|\A[-?] """, value)
+    return bool(is_special) and not _CANONICAL_IN_YAML.fullmatch(value)
+
+
+def _check_lines(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+    _, *later_lines = value.removesuffix("\n").split("\n")
+    leaves_block = escape == "raw" and any(each.strip() and not each.startswith(place.indent) for each in later_lines)
+    if leaves_block and (place.block_header or file_format == "yaml"):
+        is_certain = file_format == "yaml" and bool(place.block_header)
+        return Misreading("its lines leave the block of YAML. Use |indent", is_certain)
+    if escape == "indent" and place.block_header.startswith(">") and later_lines:
+        return Misreading("YAML joins the lines of this block. Begin it with | instead of >", is_certain=True)
+    if escape == "indent" and place.block_header and ("-" in place.block_header) == value.endswith("\n"):
+        header = "|" if value.endswith("\n") else "|-"
+        return Misreading(f"YAML adds or removes its last line break. Begin the block with {header}")
+    return None

@@ -1,0 +1,81 @@
+"""Fills the templates with what the servers have answered, or says why that is not possible."""
+
+import hashlib
+from collections.abc import Collection, Iterable, Mapping
+
+import msgspec
+
+from ssod.client import Config
+from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.follower import Readings
+from ssod.deliveries.group import Offer
+from ssod.deliveries.plan import Delivery
+from ssod.deliveries.template import ConfigName
+
+# systemd does not start a unit whose credentials and their names are larger together.
+MAX_UNIT_CREDENTIALS_BYTES = 1 << 20
+
+
+class OfferMaker:
+    def __init__(self, deliveries: Iterable[Delivery]) -> None:
+        """Raises DeliveryError."""
+        self._deliveries = {each.name: each for each in deliveries}
+        self._templates = {name: each.parse_template() for name, each in self._deliveries.items()}
+        self._configs = {name: each.configs for name, each in self._templates.items()}
+
+    @property
+    def configs(self) -> set[ConfigName]:
+        return {config for configs in self._configs.values() for config in configs}
+
+    def configs_of(self, name: str) -> list[ConfigName]:
+        return self._configs[name]
+
+    def make_offers(self, readings: Readings, changed: Collection[ConfigName]) -> dict[str, Offer | str]:
+        """For the deliveries that a change concerns. Leaves out those for which no server has answered yet."""
+        names = {name for name, configs in self._configs.items() if any(each in changed for each in configs)}
+        credentials = {name for name, each in self._deliveries.items() if each.credential}
+        names |= credentials if names & credentials else set()  # they share a limit
+        offers = {name: offer for name in self._deliveries if name in names and (offer := self._make_offer(name, readings))}
+        return offers | self._refuse_large_credentials(offers)
+
+    def _make_offer(self, name: str, readings: Readings) -> Offer | str | None:
+        own = {config: readings.get(config) for config in self._configs[name]}
+        if refusal := next((each for each in own.values() if isinstance(each, str)), None):
+            return refusal
+        configs = {config: each for config, each in own.items() if isinstance(each, Config)}
+        if len(configs) < len(own):
+            return None
+        template, values = self._templates[name], {config: each.properties for config, each in configs.items()}
+        try:
+            content = template.render(values)
+        except DeliveryError as error:
+            return str(error)
+        # A restore uses the number of a version again, but not its time.
+        origin = (self._deliveries[name], [(each.version, each.updated_at) for each in configs.values()])
+        return Offer(
+            id=hashlib.sha256(msgspec.json.encode(origin)).hexdigest()[:16],
+            content=content,
+            versions={str(config): each.version for config, each in configs.items()},
+            ranks={str(config): each.rank for config, each in configs.items() if each.rank is not None},
+            warning="; ".join(template.find_warnings(values)[:3]),
+        )
+
+    def _refuse_large_credentials(self, offers: Mapping[str, Offer | str]) -> dict[str, str]:
+        """An instance also loads the credentials of its template."""
+        sizes = {
+            each: len(each.credential) + len(offer.content)
+            for each in self._deliveries.values()
+            if each.credential and isinstance(offer := offers.get(each.name), Offer)
+        }
+        refusals = {}
+        for unit in {each.unit for each in sizes}:
+            prefix, at, rest = unit.partition("@")
+            units, total = (unit, prefix + at + rest[rest.rfind(".") :]), 0
+            for each in sorted((each for each in sizes if each.unit in units), key=sizes.__getitem__):
+                total += sizes[each]
+                if total > MAX_UNIT_CREDENTIALS_BYTES:
+                    refusals[each.name] = (
+                        f"with {sizes[each]:,} bytes, the credential is so large that systemd would not start {unit}."
+                        " Next: deliver it as a file"
+                    )
+        return refusals

@@ -1,0 +1,64 @@
+"""Keeps copies of old files while a change may still be taken back.
+
+Only root can read them. The copy of a file in memory stays in memory.
+"""
+
+import os
+import shutil
+import tempfile
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+
+from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.files import is_in_memory
+from ssod.deliveries.plan import Plan
+from ssod.system.disk import sync_name
+
+
+def _directory(parent: str) -> Path:
+    return Path(parent, "old")
+
+
+def keep_copy(plan: Plan, dest: str, content: bytes) -> str:
+    """Returns its path. Raises DeliveryError."""
+    directory, path = _directory(plan.runtime_directory if is_in_memory(dest) else plan.state_directory), ""
+    try:
+        if not directory.exists():
+            directory.mkdir(0o700, exist_ok=True)
+            sync_name(directory)
+        descriptor, path = tempfile.mkstemp(dir=directory)
+        with os.fdopen(descriptor, "wb") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fsync(descriptor)
+        sync_name(Path(path))
+    except OSError as error:
+        remove_copy(path)
+        raise DeliveryError(f"the old file cannot be kept in {directory}: {error.strerror}") from None
+    return path
+
+
+def read_copy(path: str) -> bytes | None:
+    """None if there was no file, or if a boot has erased the copy together with the file. Raises DeliveryError."""
+    try:
+        return Path(path).read_bytes() if path else None
+    except FileNotFoundError:
+        return None
+    except OSError as error:
+        raise DeliveryError(f"{path} cannot be read: {error.strerror}") from None
+
+
+def remove_copy(path: str) -> None:
+    with suppress(OSError):  # the next start of the service tries again
+        os.unlink(path)
+
+
+def remove_leftovers(plan: Plan, needed: Collection[str]) -> None:
+    """Remove what a killed service has left. No job may run."""
+    for parent in (plan.state_directory, plan.runtime_directory):
+        for path in map(str, _directory(parent).glob("*")):
+            if path not in needed:
+                remove_copy(path)
+    for directory in Path(plan.runtime_directory).glob("validate-*"):
+        shutil.rmtree(directory, ignore_errors=True)

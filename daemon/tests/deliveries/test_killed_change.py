@@ -1,0 +1,121 @@
+"""The service is killed at each line that touches a file, while it replaces two real files, and while it takes them back."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from types import FrameType
+from typing import Any
+
+import pytest
+
+from ssod.client import Config
+from ssod.deliveries import old_files
+from ssod.deliveries.files import is_in_memory
+from ssod.deliveries.group import Act, Acted, Job, Now, Observed, Prepared, Restored
+from ssod.deliveries.jobs import JobRunner
+from ssod.deliveries.plan import Delivery, Plan, UnitAction
+from ssod.deliveries.service import DeliveryService, JobResult, list_copies
+from ssod.deliveries.state import State, read_state, write_state
+from ssod.deliveries.template import ConfigName
+from ssod.deliveries.units import UnitView
+
+KILLED = 9
+TRACED = {"stage", "commit", "discard", "write", "restore", "_replace", "_restore", "keep_copy", "remove_copy", "write_state"}
+
+
+class Host:
+    """The unit cannot reload the value `bad`."""
+
+    remove_copy = staticmethod(old_files.remove_copy)
+
+    def __init__(self, root: Path) -> None:
+        self.root, self.time, self.results = root, 0.0, list[JobResult]()
+        for name in ("etc", "state", "run"):
+            (root / name).mkdir(parents=True, exist_ok=True)
+        action, owner = UnitAction("reload", "a.service"), str(os.getuid())
+        deliveries = (Delivery(each, (f"@sso(a/tls/{each})",), f"{root}/etc/{each}", owner, action=action) for each in "ab")
+        self.plan = Plan("1", f"{root}/state", f"{root}/run", tuple(deliveries))
+        self.runner = JobRunner(self.plan)
+
+    def files(self) -> dict[str, str]:
+        return {each.name: each.read_text() for each in (self.root / "etc").iterdir()}
+
+    def run(self, value: str | None) -> None:
+        """Start the service, and run it for a minute. Without a value, no server answers."""
+        state = read_state(self.plan.state_file)
+        old_files.remove_leftovers(self.plan, list_copies(state))
+        service, end = DeliveryService(self.plan, state, self), self.time + 60
+        if value is not None:
+            service.handle({ConfigName("a", "tls"): Config("a", "tls", len(value), dict.fromkeys("ab", value), (), "", "", None)})
+        while self.time < end:
+            wait = service.run_due_work()
+            service.handle(self.results.pop()) if self.results else setattr(self, "time", self.time + (wait and 20))
+
+    def now(self) -> Now:
+        return Now(self.time, self.time, 0)
+
+    def log(self, message: str, *, is_problem: bool = False) -> None:
+        pass
+
+    def save(self, state: State) -> None:
+        write_state(self.plan.state_file, state)
+
+    def start_job(self, group: str, job: Job, unit: str) -> None:
+        view = UnitView("running")
+        result = Acted("failed" * ("bad" in self.files().values()), view) if isinstance(job, Act) else self.runner.run(job, "")
+        self.results.append(
+            JobResult(group, result._replace(unit=view) if isinstance(result, Prepared | Restored | Observed) else result)
+        )
+
+
+def is_killed_at_line(count: int, work: Callable[[], None]) -> bool:
+    lines = itertools.count(1)
+
+    def trace(frame: FrameType, event: str, _argument: object) -> Any:
+        if event == "line" and next(lines) == count:
+            os._exit(KILLED)
+        return trace if frame.f_code.co_name in TRACED and "deliveries" in frame.f_code.co_filename else None
+
+    if (child := os.fork()) == 0:
+        code = 1
+        try:
+            sys.settrace(trace)
+            work()
+            code = 0
+        finally:
+            os._exit(code)
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    assert code in (0, KILLED)
+    return code == KILLED
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+@pytest.mark.parametrize(("value", "outcomes"), [("newer", {"older!", "newer"}), ("bad", {"older!"})])
+def test_kill_at_any_line_leaves_all_old_or_all_new_files_without_a_server(tmp_path: Path, value: str, outcomes: set[str]) -> None:
+    seen, was_mixed = set(), False
+    for count in itertools.count(1):
+        host = Host(tmp_path / str(count))
+        host.run("older!")
+        is_killed = is_killed_at_line(count, lambda: host.run(value))  # noqa: B023  it runs at once
+        was_mixed |= host.files()["a"] != host.files()["b"]
+        host.run(None)
+        files = host.files()
+        assert (sorted(files), files["a"]) == (["a", "b"], files["b"]), count
+        assert list(host.root.glob("*/old/*")) == []
+        seen.add(files["a"])
+        if not is_killed:
+            break
+    assert (seen, was_mixed) == (outcomes, True)
+
+
+def test_copy_is_only_for_its_owner_and_stays_in_memory_if_its_file_is_there(tmp_path: Path) -> None:
+    plan = Host(tmp_path).plan
+    assert (is_in_memory("/dev/shm/missing/file"), is_in_memory("/etc/file")) == (True, False)
+    for dest, directory in (("/dev/shm/file", "run"), ("/etc/file", "state")):
+        copy = Path(old_files.keep_copy(plan, dest, b"old"))
+        assert (copy.parents[1].name, copy.stat().st_mode & 0o777, copy.parent.stat().st_mode & 0o777) == (directory, 0o600, 0o700)
