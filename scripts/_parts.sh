@@ -4,7 +4,7 @@
 QUICK_PACKAGES=(python3 python3-venv git postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus
   prometheus-alertmanager)
 OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2fsprogs nghttp2-client shellcheck
-  default-jre-headless bubblewrap faketime)
+  default-jdk-headless nginx-light bubblewrap faketime)
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 

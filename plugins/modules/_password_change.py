@@ -196,7 +196,7 @@ class PasswordChange:
                     raise
             time.sleep(POLL_INTERVAL)  # nothing announces a takeover
         self.changed = True
-        return {"summary": f"{self._entry} is at version {version}, which has logged in"}
+        return {"version": version, "summary": f"{self._entry} is at version {version}, which has logged in"}
 
     def _activate(self) -> int:
         claim = self._params["claim"]

@@ -21,6 +21,7 @@ Result = t.Mapping[str, t.Any]
 # A target may quote only a part of a value. So hide every run of this many of its characters.
 MIN_HIDDEN_RUN = 6
 MAX_MESSAGE_LENGTH = 2000
+LOCKED_OUT_STATES = ("failed", "reverted", "unit-failed")
 
 
 def variable_errors(*, entry: str, files: t.Mapping[str, str], generate: t.Sequence[t.Any], accounts: t.Sequence[str], servers: t.Sequence[str]) -> list[str]:
@@ -81,14 +82,12 @@ def hosts_with_deliveries(*, groups: t.Mapping[str, t.Sequence[str]], readers: t
 
 def delivery_problem(*, result: Result, entry: str, version: int) -> str:
     """Why the host of this result of `ssoctl deliver status --json` may still use the previous account. Empty if it does not."""
-    try:
-        deliveries = json.loads(result.get("stdout", ""))["deliveries"]
-    except ValueError:
-        return " ".join(str(result.get("stderr") or result.get("msg") or "it does not answer").split())
+    if (status := _read_status(result)) is None:
+        return _describe_silence(result)
     return "; ".join(
         f"{each['name']} is {each['state']} at version {each['versions'][entry]}" + (f" ({each['detail']})" if each["detail"] else "")
-        for each in deliveries
-        if entry in each["versions"] and (each["state"] != "current" or each["versions"][entry] < version)
+        for each in _find_unfinished(status, entry, version)
+        if entry in each["versions"]
     )
 
 
@@ -96,6 +95,55 @@ def delivery_errors(*, results: t.Sequence[Result], entry: str, version: int) ->
     problems = {each["_sso_password_host"]: delivery_problem(result=each, entry=entry, version=version) for each in results}
     errors = [f"{name} may still use the other account: {problem}" for name, problem in problems.items() if problem]
     return errors and [*errors, "Next: run this again when `holdfast.sso.status` shows them as current. Without sso_accounts, it changes the account in use"]
+
+
+def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]]:
+    """The `errors` and `warnings` from the results of `ssoctl deliver check --pending`. Its exit code 1 is a refusal."""
+    errors, warnings = [], []
+    for each in results:
+        host, lines = each["_sso_password_host"], str(each.get("stderr") or "").splitlines()
+        if each.get("rc") == 1 and (refusals := [f"{host}: {line[4:]}" for line in lines if line.startswith("  - ")]):
+            errors += refusals
+        elif each.get("rc") != 0:
+            reason = "it has an earlier release" if "--pending" in "".join(lines) else _describe_silence(each)
+            warnings.append(f"{host} cannot say whether the new value of {entry} fits into its deliveries: {reason}")
+    advice = "Next: correct the template, run site.yml, and run this with -e sso_resume=true. To discard the value, also add -e sso_discard=true"
+    return {"errors": errors and [*errors, advice], "warnings": warnings}
+
+
+def _describe_silence(result: Result) -> str:
+    return " ".join(str(result.get("stderr") or result.get("msg") or "it does not answer").split())
+
+
+def _read_status(result: Result) -> dict[str, t.Any] | None:
+    try:
+        return dict(json.loads(result.get("stdout", "")))
+    except ValueError:
+        return None
+
+
+def _find_unfinished(status: Result, entry: str, version: int) -> list[Result]:
+    uses_entry = (each for each in status["deliveries"] if entry in each["versions"] or entry in each.get("newest", ()))
+    return [each for each in uses_entry if each["state"] != "current" or each["versions"].get(entry, 0) < version]
+
+
+def has_delivered(*, result: Result, entry: str, version: int) -> bool:
+    """Whether it is useless to ask this host again."""
+    status = _read_status(result)
+    return status is None or not status["is_running"] or not _find_unfinished(status, entry, version)
+
+
+def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -> dict[str, list[str]]:
+    """The `errors` and `warnings` from the last results of `ssoctl deliver status --json` after a change."""
+    errors, warnings = [], []
+    for result in results:
+        host, status = result["_sso_password_host"], _read_status(result)
+        if status is None:
+            warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
+        for each in _find_unfinished(status, entry, version) if status else ():
+            line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")
+            (errors if each["state"] in LOCKED_OUT_STATES else warnings).append(line)
+    return {"errors": errors and [*errors, "Next: docs/runbooks/delivery-failed.md. Do not roll the value back: the target has it"], "warnings": warnings}
 
 
 def hide_values(text: str, values: t.Iterable[str]) -> str:

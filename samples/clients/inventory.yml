@@ -5,4 +5,4 @@ sso_clients:
     web:
       vars:
         sso_deliveries:
-          - {template: samples/clients/orders.conf.j2, dest: /etc/nginx/conf.d/orders.conf, reload: nginx.service}
+          - {template: samples/clients/orders.conf.j2, dest: /etc/nginx/conf.d/orders.conf, reload: nginx.service, check: nginx -t}

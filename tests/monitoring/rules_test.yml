@@ -257,3 +257,47 @@ tests:
         exp_samples:
           - {labels: '{alertname="SsoTakeoversStopped", environment="other"}', value: 1}
           - {labels: '{alertname="SsoTakeoversPaused", environment="prod"}', value: 1}
+
+  - name: a delivery that stays bad causes an alert, and one that is bad for a minute does not
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_delivery_state{instance="web1",delivery="/etc/a",state="reverted"}', values: "0 1 0 1 1x10"}
+      - {series: 'holdfast_delivery_state{instance="web1",delivery="/etc/a",state="unit-failed"}', values: "0 0 1 0 0x10"}
+      - {series: 'holdfast_delivery_state{instance="web1",delivery="/etc/b",state="failed"}', values: "0 1 0x10"}
+      - {series: 'holdfast_delivery_state{instance="web1",delivery="/etc/b",state="pending"}', values: "1 0 1x10"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: SsoDeliveryFailed, exp_alerts: []}
+      - eval_time: 4m
+        alertname: SsoDeliveryFailed
+        exp_alerts:
+          - exp_labels: {instance: web1, delivery: /etc/a, severity: critical}
+            exp_annotations:
+              summary: /etc/a on web1 does not have the newest value, or its unit fails
+              description: Run ssoctl deliver status there. It says why.
+              runbook_url: https://example.com/runbooks/delivery-failed.md
+
+  - name: a host without contact, and one whose certificate ends, cause an alert
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_delivery_last_contact_timestamp_seconds{instance="web1"}', values: "0x10"}
+      - {series: 'holdfast_delivery_last_contact_timestamp_seconds{instance="web2"}', values: "0+60x10"}
+      - {series: 'holdfast_delivery_certificate_expiry_timestamp_seconds{instance="web1"}', values: "9000000x10"}
+      - {series: 'holdfast_delivery_certificate_expiry_timestamp_seconds{instance="web2"}', values: "900000x10"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: SsoDeliveryCutOff, exp_alerts: []}
+      - eval_time: 7m
+        alertname: SsoDeliveryCutOff
+        exp_alerts:
+          - exp_labels: {instance: web1, severity: warning}
+            exp_annotations:
+              summary: web1 gets no changes from Holdfast
+              description: The service holdfast-deliver is stopped, or no SSO server answers it. The host keeps its files.
+              runbook_url: https://example.com/runbooks/delivery-failed.md
+      - eval_time: 7m
+        alertname: SsoClientCertificateExpires
+        exp_alerts:
+          - exp_labels: {instance: web2, severity: warning}
+            exp_annotations:
+              summary: the certificate with which web2 gets its deliveries ends soon
+              description: After that, the host keeps its files, and gets no changes. Run renew_certificates.yml.
+              runbook_url: https://example.com/runbooks/delivery-failed.md

@@ -17,9 +17,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import m
 
 FILE_KEYS = ("template", "dest", "owner", "group", "mode", "validate")
 CREDENTIAL_KEYS = ("credential", "value", "unit")
-ACTION_KEYS = ("reload", "restart", "spread")
+ACTION_KEYS = ("reload", "restart", "spread", "settle", "revert")
 DEFAULT_SPREAD = {"reload": "0s", "restart": "30s"}
-MAX_SPREAD_SECONDS = 86400
+DEFAULT_SETTLE = "15s"
+MAX_SECONDS = 86400
+TRUTH_VALUES = {"true": True, "yes": True, "false": False, "no": False}
 SECONDS_PER_UNIT = {"": 1, "s": 1, "m": 60, "h": 3600}
 # The service has its own /tmp, and cannot write to the others.
 UNWRITABLE_DIRECTORIES = ("/tmp/", "/var/tmp/", "/dev/", "/proc/", "/sys/", "/var/lib/ssod/")  # noqa: S108
@@ -47,6 +49,7 @@ class Delivery(t.TypedDict):
     value: str
     unit: str
     action: dict[str, t.Any] | None
+    check: list[str]
 
 
 def read_deliveries(given: t.Sequence[object], template_directories: t.Sequence[str]) -> tuple[list[Delivery], list[str]]:
@@ -67,17 +70,22 @@ def _read_delivery(given: object, template_directories: t.Sequence[str]) -> Deli
     if not isinstance(given, dict) or ("template" in given) == ("credential" in given):
         raise DeliveryError("write either template and dest, or credential, value and unit")
     is_file = "template" in given
-    known = (*(FILE_KEYS if is_file else CREDENTIAL_KEYS), *ACTION_KEYS)
+    known = (*(FILE_KEYS if is_file else CREDENTIAL_KEYS), *ACTION_KEYS, "check")
     if errors := misspelled_name_errors(given, known, ""):
         raise DeliveryError("; ".join(errors))
     if missing := [key for key in (FILE_KEYS[:2] if is_file else CREDENTIAL_KEYS) if not given.get(key)]:
         raise DeliveryError(f"{missing[0]} is missing")
     for key, value in given.items():
-        if not isinstance(value, str) and not (key in ("owner", "group", "spread") and isinstance(value, int) and not isinstance(value, bool)):
+        is_number = key in ("owner", "group", "spread", "settle") and isinstance(value, int) and not isinstance(value, bool)
+        if not (isinstance(value, str) or is_number or key == "revert"):
             raise DeliveryError(f"{key} must be text: " + ('put it in quotes, as in mode: "0640"' if key == "mode" else "write one value, in quotes"))
     texts = {key: str(value) for key, value in given.items()}
-    delivery = Delivery(name="", template="", dest="", owner="root", group="", mode="0600", validate=[], credential="", value="", unit="", action=None)
-    delivery["action"] = _read_action(texts)
+    action, check = _read_action(texts), _read_command("check", texts)
+    if "%s" in check:
+        raise DeliveryError("check sees the files in their real places: leave out %s, or write validate instead")
+    delivery = Delivery(
+        name="", template="", dest="", owner="root", group="", mode="0600", validate=[], credential="", value="", unit="", action=action, check=check
+    )
     return _read_file(delivery, texts, template_directories) if is_file else _read_credential(delivery, texts)
 
 
@@ -89,14 +97,18 @@ def _read_file(delivery: Delivery, given: t.Mapping[str, str], template_director
         raise DeliveryError(f"the service cannot write to {os.path.dirname(dest)}: use a directory below /etc or /var/lib")
     if not re.fullmatch("0?[0-7]{3}", mode):
         raise DeliveryError(f'mode is {mode}: write it in octal, such as "0640"')
-    try:
-        validate = shlex.split(given.get("validate", ""))
-    except ValueError as error:
-        raise DeliveryError(f"validate cannot be read: {error}") from None
+    validate = _read_command("validate", given)
     if validate and not any("%s" in word for word in validate):
-        raise DeliveryError("validate must contain %s, the path of the new file")
+        raise DeliveryError("validate must contain %s, the path of a copy of the new file. For a command such as `nginx -t`, write check")
     template, owner = _find_template(given["template"], template_directories), given.get("owner") or delivery["owner"]
     return {**delivery, "name": dest, "template": template, "dest": dest, "owner": owner, "group": given.get("group", ""), "mode": mode, "validate": validate}
+
+
+def _read_command(key: str, given: t.Mapping[str, str]) -> list[str]:
+    try:
+        return shlex.split(given.get(key, ""))
+    except ValueError as error:
+        raise DeliveryError(f"{key} cannot be read: {error}") from None
 
 
 def _find_template(name: str, directories: t.Sequence[str]) -> str:
@@ -121,7 +133,7 @@ def _read_credential(delivery: Delivery, given: t.Mapping[str, str]) -> Delivery
     if not re.fullmatch(NAME, credential):
         raise DeliveryError(f"credential is {credential}: use letters, digits, and . _ -")
     # Do not quote it: somebody may have written the password itself.
-    if not re.fullmatch(f"{NAME}/{NAME}/{NAME}", value):
+    if not re.fullmatch(rf"{NAME}/{NAME}/{NAME}(\|base64decode)?", value):
         raise DeliveryError("value must name a field: write APPLICATION/CONFIGURATION/FIELD")
     if "reload" in given:
         raise DeliveryError("systemd loads a credential only when the unit starts: write restart instead of reload")
@@ -133,16 +145,23 @@ def _read_action(given: t.Mapping[str, str]) -> dict[str, t.Any] | None:
     if len(verbs) > 1:
         raise DeliveryError("write reload or restart, not both")
     if not verbs:
-        if "spread" in given:
-            raise DeliveryError("spread needs reload or restart")
+        if stray := [key for key in ACTION_KEYS if key in given]:
+            raise DeliveryError(f"{stray[0]} needs reload or restart")
         return None
-    spread = re.fullmatch("([0-9]+) ?([smh]?)", given.get("spread", DEFAULT_SPREAD[verbs[0]]))
-    if spread is None or (seconds := int(spread[1]) * SECONDS_PER_UNIT[spread[2]]) > MAX_SPREAD_SECONDS:
-        raise DeliveryError(f"spread is {given['spread']}: write a time of at most 24h, such as 60s or 5m")
+    spread, settle = _read_seconds("spread", given.get("spread", DEFAULT_SPREAD[verbs[0]])), _read_seconds("settle", given.get("settle", DEFAULT_SETTLE))
+    if (revert := TRUTH_VALUES.get(given.get("revert", "true").lower())) is None:
+        raise DeliveryError(f"revert is {given['revert']}: write true or false")
     unit = _read_unit(verbs[0], given[verbs[0]])
     if "@." in unit:
         raise DeliveryError(f"{verbs[0]} is the template {unit}: name one of its instances")
-    return {"verb": verbs[0], "unit": unit, "spread": seconds}
+    return {"verb": verbs[0], "unit": unit, "spread": spread, "settle": settle, "revert": revert}
+
+
+def _read_seconds(key: str, text: str) -> int:
+    match = re.fullmatch("([0-9]+) ?([smh]?)", text)
+    if match is None or (seconds := int(match[1]) * SECONDS_PER_UNIT[match[2]]) > MAX_SECONDS:
+        raise DeliveryError(f"{key} is {text}: write a time of at most 24h, such as 60s or 5m")
+    return seconds
 
 
 def _read_unit(key: str, name: str) -> str:

@@ -18,6 +18,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries im
 
 UNITS_DIRECTORY = "/etc/systemd/system"
 RUNTIME_DIRECTORY = "/run/holdfast-deliver"
+# The section that loads credentials, for each type of unit that starts processes.
+SECTIONS = {"service": "Service", "socket": "Socket", "mount": "Mount"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -57,6 +59,7 @@ class Deliveries:
     unit_path: str
     unit: str
     read_at_start: t.Sequence[str]
+    metrics_file: str = ""
 
 
 def plan_deliveries(wanted: Deliveries) -> dict[str, t.Any]:
@@ -64,11 +67,12 @@ def plan_deliveries(wanted: Deliveries) -> dict[str, t.Any]:
     entries = [_document_entry(each, wanted) for each in wanted.deliveries]
     dropins: dict[str, str] = {}
     for delivery, entry in zip(wanted.deliveries, entries, strict=True):
-        if delivery["credential"]:
-            path = f"{UNITS_DIRECTORY}/{delivery['unit']}.d/{wanted.dropin}"
-            dropins[path] = dropins.get(path, "# Ansible managed\n[Service]\n") + f"LoadCredentialEncrypted={entry['credential']}:{entry['dest']}\n"
-    revision = hashlib.sha256(json.dumps([entries, wanted.unit, list(wanted.read_at_start)]).encode()).hexdigest()[:16]
+        if section := SECTIONS.get(delivery["unit"].rpartition(".")[2]):
+            path = _dropin_path(delivery["unit"], wanted.dropin)
+            dropins[path] = dropins.get(path, f"# Ansible managed\n[{section}]\n") + f"LoadCredentialEncrypted={entry['credential']}:{entry['dest']}\n"
+    revision = hashlib.sha256(json.dumps([entries, wanted.unit, wanted.metrics_file, list(wanted.read_at_start)]).encode()).hexdigest()[:16]
     document = {"revision": revision, "state_directory": wanted.state_directory, "runtime_directory": RUNTIME_DIRECTORY, "deliveries": entries}
+    document |= {"metrics_file": wanted.metrics_file}
     paths = [*(each["dest"] for each in entries), *dropins]
     return {
         "revision": revision,
@@ -79,9 +83,16 @@ def plan_deliveries(wanted: Deliveries) -> dict[str, t.Any]:
     }
 
 
+def _dropin_path(unit: str, name: str) -> str:
+    """The drop-in of an instance hides that of its template if their names are the same. It must also sort later."""
+    is_instance = "@" in unit and "@." not in unit
+    return f"{UNITS_DIRECTORY}/{unit}.d/{name.replace('.conf', '_instance.conf') if is_instance else name}"
+
+
 def _document_entry(delivery: Delivery, wanted: Deliveries) -> dict[str, t.Any]:
     entry: dict[str, t.Any] = {name: value for name, value in delivery.items() if name != "value"}
     if delivery["credential"]:
-        return entry | {"template": [f"@sso({delivery['value']}|raw)"], "dest": f"{wanted.credentials_directory}/{delivery['unit']}/{delivery['credential']}"}
+        value = delivery["value"] if "|" in delivery["value"] else f"{delivery['value']}|raw"
+        return entry | {"template": [f"@sso({value})"], "dest": f"{wanted.credentials_directory}/{delivery['unit']}/{delivery['credential']}"}
     # An editor on Windows may add a byte order mark, which most programs on Linux refuse.
     return entry | {"template": (wanted.texts[delivery["template"]] or "").removeprefix("\ufeff").splitlines(keepends=True)}

@@ -75,9 +75,12 @@ def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple
     if status is None:
         return [("-", "NOT SET UP", "-", "run site.yml. If the client was removed, take it out of the inventory")]
     rows = [(each["name"], _format_state(each["state"]), _format_versions(each), each["detail"]) for each in status["deliveries"]]
+    rows += [(each["name"], "warning", "-", each["warning"]) for each in status["deliveries"] if each.get("warning")]
+    if status.get("certificate"):
+        rows.append(("-", "CERTIFICATE", "-", status["certificate"]))
     if not status["is_running"]:
         rows.append(("-", "STOPPED", "-", "no change arrives. Next: systemctl start holdfast-deliver"))
-    if status["outage"]:
+    if status["outage"] not in ("", status.get("certificate")):
         rows.append(("-", "NO SERVER", "-", status["outage"]))
     return rows
 

@@ -32,11 +32,14 @@ argument_specs:
           validate:
             description: A command that must accept the new file before it replaces the old one. C(%s) is the path of a copy.
             type: str
+          check:
+            description: A command, such as C(nginx -t), that runs before and after the files are replaced. If it stops passing, the old files return.
+            type: str
           credential:
             description: Instead of a template, the name of a systemd credential.
             type: str
           value:
-            description: The content of the credential, as C(APPLICATION/CONFIGURATION/FIELD).
+            description: The content of the credential, as C(APPLICATION/CONFIGURATION/FIELD). Add C(|base64decode) for a binary one.
             type: str
           unit:
             description: The unit that loads the credential.
@@ -50,6 +53,16 @@ argument_specs:
           spread:
             description: Each host waits a random part of this time before the reload or restart. By default C(30s) for a restart, and C(0s) for a reload.
             type: str
+          settle:
+            description: How long the unit must work after the reload or restart. By default C(15s).
+            type: str
+          revert:
+            description: Whether the old files return if the unit fails with the new ones. By default true.
+            type: bool
+      sso_client_metrics_directory:
+        description: The directory of node_exporter's textfile collector. While it exists, the service writes its metrics there. Empty means never.
+        type: str
+        default: /var/lib/prometheus/node-exporter
       sso_client_group:
         description: The members of this Unix group can use C(ssoctl) on a client, and so read every value that the host may read.
         type: str

@@ -11,7 +11,7 @@
       {{ '_client.plan.plan_deliveries' | holdfast.sso._decide(
            deliveries=_sso_client_checked.deliveries, credentials_directory=_sso_client_credentials, dropin=_sso_client_dropin,
            texts=dict(_sso_client_rendered | map(attribute='item') | zip(_sso_client_rendered | map(attribute='ansible_facts._sso_client_text'))),
-           state_directory=_sso_client_state, unit_path=_sso_client_unit,
+           state_directory=_sso_client_state, unit_path=_sso_client_unit, metrics_file=_sso_client_metrics,
            unit=lookup('ansible.builtin.template', 'holdfast-deliver.service.j2'),
            read_at_start=[_sso_installed_in | default(''), lookup('ansible.builtin.template', 'client.toml.j2')]) }}
   vars:
@@ -30,8 +30,12 @@
 - name: Refuse deliveries that cannot work
   holdfast.sso.refuse:
     heading: refused, and the deliveries of this host stay as they are
-    reasons: "{{ __sso_client_check.stderr_lines | default([], true) | map('regex_replace', '^(ssoctl:|  -) ', '') or [__sso_client_check.msg] }}"
-  when: __sso_client_check.rc != 0
+    reasons: >-
+      {{ (__sso_client_check.stderr_lines | default([], true) | map('regex_replace', '^(ssoctl:|  -) ', '') or [__sso_client_check.msg])
+         if __sso_client_check.rc != 0 else [] }}
+    warnings: >-
+      {{ __sso_client_check.stdout_lines | default([]) | select('match', 'warning: ') | map('replace', 'warning', inventory_hostname, 1) }}
+  when: __sso_client_check.rc != 0 or __sso_client_check.stdout is match('warning')
 
 - name: Make the directories that are missing
   ansible.builtin.command:

@@ -2,7 +2,7 @@
 # systemd must forget a credential before its file goes. Otherwise, the unit could not start.
 - name: Find the credentials of this role
   ansible.builtin.shell: >-
-    find /etc/systemd/system -maxdepth 2 -name {{ _sso_client_dropin }};
+    find /etc/systemd/system -maxdepth 2 -name '{{ _sso_client_dropin | replace('.conf', '*.conf') }}';
     [ ! -d {{ _sso_client_credentials }} ] || find {{ _sso_client_credentials }} -type f ! -name '.*'
   register: __sso_client_found
   check_mode: false

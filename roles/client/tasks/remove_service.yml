@@ -10,7 +10,7 @@
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: ["{{ _sso_client_plan_file }}", "{{ _sso_client_state }}", "{{ _sso_client_unit }}"]
+  loop: "{{ [_sso_client_plan_file, _sso_client_state, _sso_client_runtime, _sso_client_metrics, _sso_client_unit] | select }}"
 
 - name: Make systemd forget the unit
   ansible.builtin.systemd_service:

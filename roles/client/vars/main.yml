@@ -3,6 +3,8 @@ _sso_client_etc: /etc/ssoctl
 _sso_client_config: /etc/ssoctl/client.toml
 _sso_client_plan_file: /etc/ssoctl/deliveries.json
 _sso_client_state: /var/lib/ssoctl
+_sso_client_runtime: /run/holdfast-deliver
+_sso_client_metrics: "{{ sso_client_metrics_directory and sso_client_metrics_directory.rstrip('/') ~ '/holdfast-deliver.prom' }}"
 _sso_client_service: holdfast-deliver.service
 _sso_client_unit: /etc/systemd/system/holdfast-deliver.service
 _sso_client_ssoctl: /opt/ssod/current/bin/ssoctl

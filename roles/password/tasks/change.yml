@@ -40,6 +40,10 @@
     reasons: "Next: make the test log in with the password in sso_values, and run this with -e sso_resume=true"
   when: _sso_password_errors.wrong | default(none) == ''
 
+- name: Check that the pending value fits into each delivery
+  ansible.builtin.include_tasks: check_deliveries.yml
+  when: _sso_password_hosts is truthy and not _sso_password_logs_in and not _sso_password_discards
+
 - name: Give the target the pending value
   ansible.builtin.include_tasks: attempt.yml
   vars:

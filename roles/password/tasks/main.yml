@@ -37,3 +37,7 @@
 - name: Show the result
   ansible.builtin.debug:
     msg: "{{ __sso_password_step.summary }}"
+
+- name: Wait until the deliveries have the new value
+  ansible.builtin.include_tasks: confirm_deliveries.yml
+  when: _sso_password_hosts is truthy and not ansible_check_mode and not _sso_password_discards

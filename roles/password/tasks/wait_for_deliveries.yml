@@ -5,7 +5,7 @@
     argv: [/opt/ssod/current/bin/ssoctl, deliver, status, --json]
   become: true
   delegate_to: "{{ _sso_password_host }}"
-  loop: "{{ '_password.hosts_with_deliveries' | holdfast.sso._decide(groups=groups, readers=_sso_password_plan.readers, hostvars=hostvars) }}"
+  loop: "{{ _sso_password_hosts }}"
   loop_control:
     loop_var: _sso_password_host
   register: __sso_password_deliveries

@@ -80,3 +80,27 @@ def test_a_client_that_may_read_the_application_must_answer() -> None:
     assert _password.hosts_with_deliveries(groups=groups, readers=["certificate:web1"], hostvars=hostvars) == ["Web1"]
     errors = _password.delivery_errors(results=[{"_sso_password_host": "Web1", "msg": "no route"}], entry="a/db", version=2)
     assert errors[0] == "Web1 may still use the other account: no route"
+
+
+def test_only_a_refusal_stops_a_change_before_the_target() -> None:
+    results = [
+        {"_sso_password_host": "fits", "rc": 0},
+        {"_sso_password_host": "off", "unreachable": True, "msg": "no route"},
+        {"_sso_password_host": "old", "rc": 2, "stderr": "No such option: --pending"},
+        {"_sso_password_host": "web1", "rc": 1, "stderr": "ssoctl: these deliveries cannot work\n  - /etc/a: it does not fit"},
+    ]
+    verdict = _password.judge_fit(results=results, entry="a/db")
+    assert verdict["errors"][:-1] == ["web1: /etc/a: it does not fit"]
+    assert [each.rpartition(": ")[2] for each in verdict["warnings"]] == ["no route", "it has an earlier release"]
+
+
+@pytest.mark.parametrize(
+    ("state", "version", "verdict"),
+    [("current", 2, ""), ("pending", 2, "warnings"), ("behind", 1, "warnings"), ("failed", 1, "errors"), ("reverted", 1, "errors")],
+)
+def test_host_that_has_refused_or_reverted_fails_a_change(state: str, version: int, verdict: str) -> None:
+    deliveries = [{"name": name, "state": state, "versions": {entry: version}, "detail": ""} for name, entry in (("/a", "a/db"), ("/b", "b/db"))]
+    result = {"_sso_password_host": "web1", "stdout": json.dumps({"is_running": True, "deliveries": deliveries})}
+    found = _password.judge_deliveries(results=[result], entry="a/db", version=2)
+    assert {kind: lines[0] for kind, lines in found.items() if lines} == ({verdict: f"web1: /a is {state}"} if verdict else {})
+    assert _password.has_delivered(result=result, entry="a/db", version=2) == (not verdict)

@@ -89,7 +89,7 @@ def test_every_alert_fires_after_its_delay(tmp_path: Path) -> None:
 
 
 def test_every_alert_has_a_test_and_a_runbook() -> None:
-    rules = yaml.safe_load(render_rules())["groups"][0]["rules"]
+    rules = [rule for group in yaml.safe_load(render_rules())["groups"] for rule in group["rules"]]
     alerts = {rule["alert"] for rule in rules}
     assert alerts == set(re.findall(r"\bSso[A-Za-z]+\b", RULE_TESTS.read_text())), "no alert without a test, and no test of none"
     pages = {rule["annotations"]["runbook_url"].rpartition("/")[2] for rule in rules}
@@ -127,5 +127,5 @@ def test_one_failed_scrape_causes_no_alert(tmp_path: Path, told: int, scrape: in
     promtool("test", "rules", tmp_path / "test.yml")
 
 
-def test_scrape_interval_tests_cover_every_alert() -> None:
+def test_scrape_interval_tests_cover_every_alert_of_the_servers() -> None:
     assert set(SERIES) == {rule["alert"] for rule in yaml.safe_load(render_rules())["groups"][0]["rules"]}

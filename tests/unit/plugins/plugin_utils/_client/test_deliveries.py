@@ -36,10 +36,11 @@ def plan(templates: pathlib.Path, *given: dict[str, t.Any], build: str = "1") ->
 
 def test_restart_is_spread_by_default_and_a_reload_is_not(templates: pathlib.Path) -> None:
     given = [FILE | {"reload": "nginx"}, CREDENTIAL | {"restart": "php8.2-fpm"}, FILE | {"dest": "/etc/b", "reload": "a.socket", "spread": "2m"}]
+    given[1] |= {"settle": 40, "revert": False}
     assert [each["action"] for each in json.loads(plan(templates, *given)["document"])["deliveries"]] == [
-        {"verb": "reload", "unit": "nginx.service", "spread": 0},
-        {"verb": "restart", "unit": "php8.2-fpm.service", "spread": 30},
-        {"verb": "reload", "unit": "a.socket", "spread": 120},
+        {"verb": "reload", "unit": "nginx.service", "spread": 0, "settle": 15, "revert": True},
+        {"verb": "restart", "unit": "php8.2-fpm.service", "spread": 30, "settle": 40, "revert": False},
+        {"verb": "reload", "unit": "a.socket", "spread": 120, "settle": 15, "revert": True},
     ]
 
 
@@ -50,6 +51,15 @@ def test_credentials_of_one_unit_share_a_dropin_and_are_loaded_from_their_direct
         "LoadCredentialEncrypted=token:/creds/billing.service/token",
     ]
     assert planned["directories"] == ["/creds/billing.service", "/etc/systemd/system/billing.service.d"]
+
+
+def test_instance_keeps_the_dropin_of_its_template_and_each_type_gets_its_section(templates: pathlib.Path) -> None:
+    files = plan(templates, *(CREDENTIAL | {"unit": unit} for unit in ("worker@", "worker@one", "a.socket", "a.timer")))["unit_files"]
+    assert {path.removeprefix("/etc/systemd/system/"): text.splitlines()[1] for path, text in files.items() if path != "/unit"} == {
+        "worker@.service.d/own.conf": "[Service]",
+        "worker@one.service.d/own_instance.conf": "[Service]",
+        "a.socket.d/own.conf": "[Socket]",
+    }
 
 
 def test_template_loses_only_its_byte_order_mark(templates: pathlib.Path) -> None:
@@ -82,6 +92,9 @@ def test_revision_changes_with_a_delivery_and_with_the_build(templates: pathlib.
         ([FILE | {"reload": "a", "restart": "a"}], "not both"),
         ([FILE | {"spread": "1m"}], "needs reload or restart"),
         ([FILE | {"restart": "a", "spread": "25h"}], "at most 24h"),
+        ([FILE | {"settle": "1m"}], "settle needs reload or restart"),
+        ([FILE | {"restart": "a", "revert": "never"}], "write true or false"),
+        ([FILE | {"check": "nginx -t -c %s"}], "write validate instead"),
         ([CREDENTIAL | {"reload": "billing"}], "write restart instead"),
         ([CREDENTIAL | {"credential": "../a"}], "use letters"),
         ([CREDENTIAL | {"value": "hunter2"}], "value must name a field"),

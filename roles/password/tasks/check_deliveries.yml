@@ -1,0 +1,21 @@
+---
+- name: Ask each host whether the pending value fits into its deliveries
+  ansible.builtin.command:
+    argv: [/opt/ssod/current/bin/ssoctl, deliver, check, --pending, "{{ sso_entry }}"]
+  become: true
+  delegate_to: "{{ _sso_password_host }}"
+  loop: "{{ _sso_password_hosts }}"
+  loop_control:
+    loop_var: _sso_password_host
+  register: __sso_password_fit
+  changed_when: false
+  failed_when: false  # the next task reports it
+  ignore_unreachable: true
+
+- name: Refuse a value that would lock a host out
+  holdfast.sso.refuse:
+    heading: "this run has not changed the target, because the new value of {{ sso_entry }} does not fit. It stays pending"
+    reasons: "{{ _sso_password_verdict.errors }}"
+    warnings: "{{ _sso_password_verdict.warnings }}"
+  vars:
+    _sso_password_verdict: "{{ '_password.judge_fit' | holdfast.sso._decide(results=__sso_password_fit.results, entry=sso_entry) }}"
