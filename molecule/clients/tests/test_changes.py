@@ -10,7 +10,7 @@ from support.environment import Environment
 from support.report import Report
 from support.waiting import wait_for
 
-NGINX_FILE, JSON_FILE, CREDENTIAL = "/etc/nginx/conf.d/billing.conf", "/etc/billing/app.json", "billing.service:db-password"
+NGINX_FILE, JSON_FILE = "/etc/nginx/conf.d/billing.conf", "/etc/billing/app.json"
 
 
 def test_changed_password_reaches_nginx_and_the_unit(env: Environment, clients: Billing, report: Report) -> None:
@@ -25,17 +25,8 @@ def test_changed_password_reaches_nginx_and_the_unit(env: Environment, clients: 
     assert report.figures["deliver_mb"] < 40
 
 
-def test_wrong_password_stops_the_unit_and_a_rollback_starts_it_again(env: Environment, clients: Billing) -> None:
-    clients.store(clients.new_value())
-    wait_for(lambda: clients.status("web1")[CREDENTIAL]["state"] == "unit-failed", "the unit has failed")
-    assert env.host("web1").run("ssoctl deliver status").rc == 1
-    env.ssh("m1", "ssoctl config rollback billing db")
-    clients.wait_until_used()
-    clients.wait_until_current()
-    assert env.host("web1").run("ssoctl deliver status").rc == 0
-
-
 def test_value_that_breaks_out_or_fails_the_validation_keeps_the_old_files(env: Environment, clients: Billing) -> None:
+    clients.wait_until_current()
     clients.store(clients.new_value("invalid") + '"; return 302 "x')
     for host in CLIENTS:
         wait_for(lambda host=host: clients.status(host)[JSON_FILE]["state"] == "failed", "the validation has failed")

@@ -133,6 +133,28 @@ def test_scheduled_playbook_changes_what_is_due(env: Environment, target: Target
     assert "has set in its target too" in store("--check", properties={"password": "from-the-inventory"}, merge=True).text
 
 
+def test_value_that_does_not_fit_a_delivery_never_reaches_the_target(env: Environment, clients: Billing, target: Target, tmp_path: Path) -> None:
+    def deliver(escape: str, **more: str) -> Path:
+        (tmp_path / "orders.j2").write_text(f"password = @sso(orders/postgresql/password{escape})\n")
+        delivery = {"template": str(tmp_path / "orders.j2"), "dest": "/etc/orders.conf", **more}
+        (inventory := tmp_path / "orders.json").write_text(json.dumps({"all": {"hosts": {"web1": {"sso_deliveries": [delivery]}}}}))
+        env.run_playbook("site", "--limit", "web1", "-i", str(inventory))
+        return inventory
+
+    before, rule = target.stored(), ("-e", json.dumps({"sso_generate": [{"name": "password", "characters": "alphanumeric+#$"}]}))
+    try:
+        text = env.run_failing_playbook("change_password", *target.arguments(), *rule, "-i", str(deliver(""))).text
+        assert "has not changed the target" in text and "web1: /etc/orders.conf: the value of orders/postgresql/password does not fit" in text
+        assert (target.stored()["current"], target.working()) == (before["current"], ["current"])
+        env.run_playbook("change_password", *target.arguments(resume=True), "-i", str(deliver("|raw")))
+        assert env.ssh("web1", "cat /etc/orders.conf") == f"password = {target.stored()['current']['password']}\n"
+        text = env.run_failing_playbook("change_password", *target.arguments(), "-i", str(deliver("|raw", validate="grep -q [#$] %s"))).text
+        assert "these hosts do not work with it" in text and "web1: /etc/orders.conf is failed" in text
+    finally:
+        env.ssh("web1", "rm -f /etc/orders.conf")
+        env.run_playbook("site", "--limit", "web1")
+
+
 def test_no_login_fails_in_three_changes_of_two_accounts(env: Environment, clients: Billing, target: Target, report: Report) -> None:
     def logins() -> list[list[str]]:
         return [line.split() for line in env.ssh("web1", "cat /run/orders.log", check=False).splitlines()]

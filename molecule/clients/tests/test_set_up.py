@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
+from support import releases
 from support.billing import CLIENTS, Billing
 from support.environment import Environment
 
@@ -57,3 +59,20 @@ def test_new_validation_that_refuses_the_current_file_fails_the_run(env: Environ
     assert "refuses the new file" in run.text
     env.run_playbook("site", "--limit", "web2")
     billing.wait_until_used()
+
+
+def test_files_of_the_previous_release_are_taken_over_without_a_restart(env: Environment, billing: Billing, tmp_path: Path) -> None:
+    def look() -> str:
+        files = "/etc/nginx/conf.d/billing.conf /etc/billing/app.json /etc/ssoctl/credentials/*/*"
+        return env.ssh("web2", f"stat --format '%i %y' {files}; pgrep nginx") + billing.invocation("web2")
+
+    env.ssh("web2", "systemctl stop holdfast-deliver; rm -r /opt/ssod /var/lib/ssoctl")
+    with env.using(collections=releases.from_git(releases.PREVIOUS, tmp_path).collections):
+        env.run_playbook("site", "--limit", "web2")
+    billing.change_password()
+    billing.wait_until_used()
+    billing.wait_until_current()
+    before = look()
+    assert env.run_playbook("site", "--limit", "web2").changed
+    billing.wait_until_current()
+    assert look() == before

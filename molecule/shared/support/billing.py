@@ -12,6 +12,7 @@ from .leaks import LeakSearch
 from .waiting import wait_for
 
 CLIENTS = ("web1", "web2")
+CREDENTIAL = "billing.service:db-password"
 FIELDS = [{"name": "user"}, {"name": "password", "masked": True}]
 PSQL = "runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1"
 
@@ -31,11 +32,14 @@ class Billing:
         self.env.api(server, "PUT", "/v1/applications/billing/config/db", {"properties": {"user": "billing", "password": password}})
 
     def change_password(self, server: str = "m1") -> None:
+        self.set_in_target(self.new_value())
+        self.store(self.password, server)
+
+    def set_in_target(self, password: str) -> None:
         """End all sessions, so that a later one shows a login with the new password."""
-        self.password = self.new_value()
+        self.password = password
         ended = "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = 'billing'"
         self.env.ssh("pg1", PSQL, stdin=f"ALTER ROLE billing PASSWORD '{self.password}'; {ended};".encode())
-        self.store(self.password, server)
 
     def allow(self, *hosts: str) -> None:
         users = [f"certificate:{host}" for host in hosts]
@@ -55,6 +59,9 @@ class Billing:
     def status(self, host: str) -> dict[str, Any]:
         """The deliveries of a host, by name."""
         return {each["name"]: each for each in json.loads(self.env.ssh(host, "ssoctl deliver status --json", check=False))["deliveries"]}
+
+    def wait_for_state(self, host: str, name: str, state: str) -> None:
+        wait_for(lambda: self.status(host)[name]["state"] == state, f"{name} on {host} is {state}")
 
     def wait_until_current(self, *hosts: str) -> None:
         for host in hosts or CLIENTS:

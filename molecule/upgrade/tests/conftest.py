@@ -5,9 +5,8 @@ from __future__ import annotations
 import pytest
 from support import releases
 from support.environment import Environment
-from support.releases import Release
+from support.releases import PREVIOUS, Release
 
-PREVIOUS = "a4ffdaae"
 # Release 0.2.0 keeps no dates, generates no values, and opens its ports itself.
 UNDATED = "9a3ff198"
 # Release 0.1.0 signs no rights, and keeps no history and no ledger.
