@@ -16,6 +16,7 @@ minor_changes:
   - deliveries - metrics for node_exporter in ``sso_client_metrics_directory``, three alerts, and a warning 30 days before the certificate ends.
 bugfixes:
   - deliveries - a unit that crashes again and again is ``unit-failed``. A unit that a person has stopped stays stopped, whatever its exit code was.
+  - deliveries - a restart kills no running job of ``Type=oneshot``, and is not refused by ``StartLimitBurst=``. A reload waits for the end of a start.
   - deliveries - a hung command holds up only its own unit, and retries back off.
   - deliveries - files directly in ``/root`` can be written, and directories below ``/run`` are made at each boot.
   - deliveries - a file keeps its SELinux label and its ACL.

@@ -32,6 +32,8 @@ class Story:
             has_check=chance.random() < 0.5,
             restart_seconds=chance.choice([None, 0.1, 5, 5, 60]),
             crash_seconds=chance.choice([0.01, 1, 6]),
+            start_seconds=chance.choice([0, 0, 8]),
+            is_part=chance.random() < 0.3,
         )
         self.world, self.numbers, self.has_kills = World(settings, seed), itertools.count(), False
 
@@ -88,6 +90,7 @@ class Story:
             world.advance(self.random.choice([0, 0.1, 4]))
         self.wait(150)
         self.expect(user="reverted", password="reverted")
+        assert world.has_dependent, "a unit that has stopped with the wrong password stays stopped"
         self.random.choice([self.expect_calm, self.other_change, self.random_crash, self.retry])()
         self.expect(user="reverted", password="reverted")
         if self.random.random() < 0.5:
@@ -188,6 +191,8 @@ class Story:
         for _ in range(EPISODES):
             episode, self.has_kills = self.random.choice(episodes), self.random.random() < 0.5
             self.world.log(f"=== {episode.__name__}, kills: {self.has_kills}")
+            self.world.has_dependent = True
+            self.world.advance(20)
             episode()
             self.world.advance(100)
             self.expect()

@@ -47,6 +47,37 @@ def test_unit_works_again_within_seconds_of_a_wrong_password() -> None:
     assert (world.works, world.status()["password"]) == (True, "reverted")
 
 
+def test_reload_waits_for_the_end_of_a_start_and_so_does_the_watch() -> None:
+    world = World(Settings("reload", start_seconds=400, crash_seconds=10))
+    change_password(world, "second")
+    world.advance(200)
+    assert (world.actions, world.status()["password"]) == ([], "pending")
+    world.advance(150)
+    assert world.status()["password"] == "unit-failed"
+    world.advance(100)
+    assert (world.loaded["password"], world.status()["password"]) == ("second", "current")
+
+
+def test_unit_that_does_not_get_ready_still_gets_the_next_value() -> None:
+    world = World(Settings(start_seconds=9000, crash_seconds=9000))
+    change_password(world, "wrong", is_right=False)
+    world.advance(60)
+    change_password(world, "second")
+    world.advance(5)
+    assert world.loaded["password"] == "second"
+
+
+def test_dependent_that_a_person_has_stopped_stays_stopped_after_a_revert() -> None:
+    world = World(Settings(spread=86_400))
+    change_password(world, "wrong", is_right=False)
+    world.advance(1)
+    world.has_dependent = False
+    world.advance(5)
+    world.send(RetryRequested())
+    world.advance(60)
+    assert (world.works, world.status()["password"], world.has_dependent) == (True, "reverted", False)
+
+
 def test_without_revert_the_newest_files_stay() -> None:
     world = World(Settings(revert=False))
     change_password(world, "wrong", is_right=False)

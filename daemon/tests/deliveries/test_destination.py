@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from ssod.deliveries import old_files
 from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.plan import Delivery
+from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.writer import FileWriter
 
 
@@ -38,6 +39,21 @@ def test_link_in_place_of_the_file_is_replaced_and_its_target_stays(
     write(tmp_path / "file", mode="0644")
     assert target.stat().st_mode & 0o777 == 0o400
     assert (tmp_path / "file").lstat().st_mode == 0o100644
+
+
+@pytest.mark.parametrize("is_link", [False, True])
+def test_old_file_comes_back_as_it_was(tmp_path: Path, is_link: bool) -> None:
+    dest, plan = tmp_path / "file", Plan("", str(tmp_path), str(tmp_path), ())
+    (tmp_path / "real").write_bytes(b"old")
+    (tmp_path / "real").chmod(0o644)
+    dest.symlink_to("real") if is_link else (tmp_path / "real").rename(dest)
+    writer = FileWriter(Delivery("name", (), str(dest), owner=str(os.getuid())), "")
+    present, _ = writer.prepare(b"new")
+    assert present is not None
+    copy = old_files.keep_copy(plan, str(dest), present)
+    write(dest)
+    writer.restore(old_files.read_copy(copy))
+    assert (dest.is_symlink(), dest.read_bytes(), dest.stat().st_mode & 0o777) == (is_link, b"old", 0o644)
 
 
 def test_link_to_a_directory_is_followed_only_if_nobody_else_can_change_it(tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ import pytest
 
 from ssod.client import Config
 from ssod.deliveries import old_files
-from ssod.deliveries.files import is_in_memory
+from ssod.deliveries.files import Permissions, PresentFile, is_in_memory
 from ssod.deliveries.group import Act, Acted, Job, Now, Observed, Prepared, Restored
 from ssod.deliveries.jobs import JobRunner
 from ssod.deliveries.plan import Delivery, Plan, UnitAction
@@ -117,5 +117,5 @@ def test_copy_is_only_for_its_owner_and_stays_in_memory_if_its_file_is_there(tmp
     plan = Host(tmp_path).plan
     assert (is_in_memory("/dev/shm/missing/file"), is_in_memory("/etc/file")) == (True, False)
     for dest, directory in (("/dev/shm/file", "run"), ("/etc/file", "state")):
-        copy = Path(old_files.keep_copy(plan, dest, b"old"))
+        copy = Path(old_files.keep_copy(plan, dest, PresentFile(b"old", Permissions(1, 1, 0o644), {})))
         assert (copy.parents[1].name, copy.stat().st_mode & 0o777, copy.parent.stat().st_mode & 0o777) == (directory, 0o600, 0o700)

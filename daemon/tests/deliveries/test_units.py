@@ -2,9 +2,26 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 import pytest
 
-from ssod.deliveries.units import judge_unit
+from ssod.deliveries.units import Run, UnitView, judge_unit
+
+
+class Journal(NamedTuple):
+    last_job: str = ""
+    last_run: Run = Run()
+
+    def read_last_job(self) -> str:
+        return self.last_job
+
+    def read_last_run(self) -> Run:
+        return self.last_run
+
+
+def judge(shown: str, journal: Journal) -> UnitView:
+    return judge_unit(dict(each.split("=") for each in shown.split()), journal)
 
 
 @pytest.mark.parametrize(
@@ -14,6 +31,10 @@ from ssod.deliveries.units import judge_unit
         ("ActiveState=reloading", "reload", "running"),
         ("ActiveState=activating SubState=start-pre", "start", "starting"),
         ("ActiveState=inactive Job=17", "", "starting"),
+        ("ActiveState=active Job=17", "", "starting"),
+        ("ActiveState=activating Type=oneshot RemainAfterExit=no", "", "stopped"),
+        ("ActiveState=activating Type=oneshot RemainAfterExit=yes", "", "starting"),
+        ("ActiveState=failed Result=exit-code ExecMainCode=1 ExecMainStatus=143", "start", "failed"),
         ("ActiveState=deactivating", "stop", "stopping"),
         ("ActiveState=activating SubState=auto-restart Result=exit-code", "start", "restarting"),
         ("ActiveState=activating SubState=auto-restart Result=success", "start", "ended"),
@@ -29,4 +50,23 @@ from ssod.deliveries.units import judge_unit
     ],
 )
 def test_condition(shown: str, last_job: str, condition: str) -> None:
-    assert judge_unit(dict(each.split("=") for each in shown.split()), lambda: last_job).condition == condition
+    assert judge(shown, Journal(last_job)).condition == condition
+
+
+@pytest.mark.parametrize(
+    ("limit", "run", "is_crashing"),
+    [
+        ("infinity", Run(3600, "success"), False),
+        ("1h", Run(3600, "timeout"), False),
+        ("infinity", Run(1, "success"), True),
+        ("infinity", Run(90, "timeout"), True),
+        ("1h", Run(60, "exit-code"), True),
+    ],
+)
+def test_planned_restart_is_no_crash(limit: str, run: Run, is_crashing: bool) -> None:
+    assert judge(f"ActiveState=active NRestarts=5 RuntimeMaxUSec={limit}", Journal(last_run=run)).is_crashing(1) == is_crashing
+
+
+def test_only_the_chosen_parts_count() -> None:
+    target = UnitView("running", parts={"a": UnitView("running", 2), "b": UnitView("failed", 5), "c": UnitView("stopped")})
+    assert (target.with_parts({"a", "c"})[:2], target.with_parts({"a", "b"})[:2]) == (("running", 2), ("failed", 7))

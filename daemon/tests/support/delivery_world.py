@@ -1,6 +1,7 @@
 """A simulated host for the delivery service: its files, its clock, one unit, and the target at which that unit logs in.
 
-It shares no logic with the service. The unit works if its certificate fits its key, and if the target knows its password.
+It shares no logic with the service. The unit works if its certificate fits its key, and if the target knows its password. Another
+unit is bound to it, and stops when it fails.
 """
 
 from __future__ import annotations
@@ -30,7 +31,9 @@ Files = dict[str, str]
 
 @dataclass(frozen=True)
 class Settings:
-    """`restart_seconds` is None if systemd does not restart the unit. A bad unit crashes after `crash_seconds`."""
+    """`restart_seconds` is None if systemd does not restart the unit. A bad unit crashes after `crash_seconds`. With `is_part`, the
+    deliveries name a target, and the unit is one of its parts.
+    """
 
     verb: Verb = "restart"
     spread: float = 0.0
@@ -38,6 +41,8 @@ class Settings:
     revert: bool = True
     restart_seconds: float | None = 5.0
     crash_seconds: float = 0.1
+    start_seconds: float = 0.0
+    is_part: bool = False
 
 
 def has_pair(files: Files) -> bool:
@@ -62,7 +67,7 @@ class World:
         self.condition: Condition = "stopped"
         self.loaded, self.restarts, self.started_at, self.edits_its_file = dict[str, str](), 0, 0.0, False
         self.actions: list[tuple[float, Verb, bool]] = []  # with whether the unit was working
-        self.validations = 0
+        self.validations, self.target_started_at, self.has_dependent = 0, 0.0, True
         self.service: DeliveryService | None = None
         self._due = 0.0
         self.start_unit()
@@ -102,6 +107,10 @@ class World:
             self.write("colour", "edited")
         self.end_sessions()
 
+    @property
+    def is_starting(self) -> bool:
+        return self.condition == "running" and self.time < self.started_at + self.settings.start_seconds
+
     def end_sessions(self) -> None:
         def crash_if_bad(started_at: float = self.started_at) -> None:
             if self.started_at == started_at and not self.works:
@@ -116,17 +125,31 @@ class World:
 
         if self.condition == "running":
             self.condition = "failed" if self.settings.restart_seconds is None else "restarting"
+            self.has_dependent = False
             self.later(self.settings.restart_seconds or 0, restart)
 
     def _view(self) -> UnitView:
-        return UnitView(self.condition, self.restarts, self.started_at)
+        unit = UnitView("starting" if self.is_starting else self.condition, self.restarts, self.started_at)
+        dependents = {"bound": UnitView("running" if self.has_dependent else "stopped")}
+        if not self.settings.is_part:
+            return unit._replace(dependents=dependents)
+        target: Condition = "stopped" if self.condition == "stopped" else "running"
+        return UnitView(target, 0, self.target_started_at, parts={"part": unit}, dependents=dependents)
 
     def _act(self, job: g.Act) -> str:
         assert self.condition != "stopped", "the service has started a unit that a person has stopped"
+        if "bound" in job.starts:
+            self.has_dependent = True
+            return ""
         assert self.files["user"] == self.files["password"], "the unit gets half of a change"
-        self.actions.append((self.time, job.verb, self.works))
-        if job.verb == "restart" or job.is_down:
+        self.actions.append((self.time, job.verb or "restart", self.works))
+        self.target_started_at = self.time if job.verb == "restart" else self.target_started_at
+        if self.settings.is_part and self.condition != "running" and not job.starts:
+            return ""  # systemd passes an action on only to the parts that run
+        if job.verb == "restart" or job.starts:
             self.start_unit()
+        elif self.is_starting:
+            return ""  # systemd drops the reload
         elif self.condition != "running" or not has_pair(self.files):
             return "the reload has failed"
         else:
@@ -175,6 +198,7 @@ class World:
         if is_power_cut:
             self.boot += 1
             if self.condition != "stopped":
+                self.target_started_at, self.has_dependent = self.time, True
                 self.start_unit()
         self.later(2, self.start_service)
 

@@ -22,6 +22,7 @@ from ssod.remote import RemoteClient
 
 # systemd-run looks for a program here.
 _SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+_REFUSALS = ("RefuseManualStart", "RefuseManualStop")
 
 
 class Findings(NamedTuple):
@@ -45,6 +46,10 @@ def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> 
             )
         except DeliveryError as error:
             errors.append(f"{delivery.name}: {error}")
+        if delivery.action and delivery.action.unit.endswith((".socket", ".timer", ".path")):
+            warnings.append(
+                f"{delivery.name}: a service that runs may not get the change. Name it instead of {delivery.action.unit}"
+            )
         if is_in_memory(delivery.dest):
             warnings.append(f"{delivery.name} is in memory. After a boot, it is missing until an SSO server answers")
     servers = ask_servers(client, templates.values())
@@ -132,7 +137,9 @@ def _check_place(delivery: Delivery) -> Iterator[str]:
     if delivery.action is None:
         return
     unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))
-    properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve")
+    properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
+    if delivery.action.verb == "restart" and (refusal := next((each for each in _REFUSALS if properties.get(each) == "yes"), "")):
+        yield f"{unit} cannot be restarted, because it has {refusal}=yes. Next: use reload, or name the unit that starts it"
     directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") == "no" else []
     if any(dest.is_relative_to(PurePath("/run", each)) for each in directories):
         yield f"systemd deletes this file whenever {unit} stops. Next: use another directory, or set RuntimeDirectoryPreserve=yes"

@@ -6,4 +6,4 @@ class DeliveryError(Exception):
 
 
 class SandboxOutdated(Exception):
-    """A directory was created after the service had started. systemd makes it writable only at the next start."""
+    """A directory was created, or became writable, after the service had started. Only the next start can write to it."""

@@ -30,9 +30,12 @@ class Permissions(NamedTuple):
 
 
 class PresentFile(NamedTuple):
+    """The content of a symbolic link is the path that it names."""
+
     content: bytes
     permissions: Permissions
     attributes: Attributes
+    is_link: bool = False
 
 
 def resolve_permissions(delivery: Delivery) -> Permissions:
@@ -79,11 +82,13 @@ class Destination:
         self._staged = f".holdfast-{hashlib.sha256(name.encode()).hexdigest()[:16]}"
 
     def read(self) -> PresentFile | None:
-        """None unless it is a regular file. A link is replaced like a missing file."""
+        """None unless it is a regular file or a symbolic link."""
         try:
             descriptor = os.open(self._name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC, dir_fd=self._directory)
         except OSError as error:
-            if error.errno in (errno.ENOENT, errno.ELOOP, errno.ENXIO):
+            if error.errno == errno.ELOOP:
+                return self._read_link()
+            if error.errno in (errno.ENOENT, errno.ENXIO):
                 return None
             raise
         try:
@@ -98,9 +103,20 @@ class Destination:
         finally:
             os.close(descriptor)
 
+    def _read_link(self) -> PresentFile | None:
+        """A restored link belongs to root. In a sticky directory, the kernel would then trust what another user has planted."""
+        link = os.lstat(self._name, dir_fd=self._directory)
+        if link.st_uid != os.geteuid() and os.fstat(self._directory).st_mode & stat.S_ISVTX:
+            return None
+        target = os.readlink(self._name, dir_fd=self._directory)
+        return PresentFile(os.fsencode(target), Permissions(link.st_uid, link.st_gid, 0), {}, is_link=True)
+
     def stage(self, file: PresentFile) -> None:
         """Write the new file under another name."""
         self.discard()
+        if file.is_link:
+            os.symlink(file.content, self._staged, dir_fd=self._directory)
+            return
         with os.fdopen(os.open(self._staged, _CREATE_FILE, 0o600, dir_fd=self._directory), "wb") as stream:
             os.fchown(stream.fileno(), file.permissions.uid, file.permissions.gid)
             write_attributes(stream.fileno(), file.permissions.mode, file.attributes)

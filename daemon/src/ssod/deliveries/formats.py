@@ -20,7 +20,7 @@ _FORMATS: dict[Format, str] = {
 _PGPASS_PASSWORD_FIELD = 4
 # YAML 1.1 or 1.2 reads these as a number, a date, a truth value or null, or as syntax.
 _SPECIAL_IN_YAML = re.compile(
-    r"[-+]?(0[xob][\da-f_]+|\.?\d[\d_.:]*(e[-+]?\d+)?|\.inf|\.nan)|\d{4}-\d\d?-\d\d?t.*|y|n|yes|no|on|off|true|false|null|[-~=?]|[*!%@,].*|.*:",
+    r"[-+]?(0[xob][\da-f_]+|\.?\d[\d_.:]*(e[-+]?\d+)?|\.inf|\.nan)|\d{4}-\d\d?-\d\d?(t.*)?|y|n|yes|no|on|off|true|false|null|[-~=?]|[*!%@,].*|.*:",
     re.IGNORECASE,
 )
 # These are written in the same way again. A port or a switch is meant to be read as one.

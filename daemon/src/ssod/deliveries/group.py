@@ -74,8 +74,11 @@ class Observe(NamedTuple):
 
 
 class Act(NamedTuple):
-    verb: Verb
-    is_down: bool
+    """Reload or restart the unit, unless `verb` is None. A restart reaches the `members` too. Then start the units in `starts`."""
+
+    verb: Verb | None
+    members: Names = frozenset()
+    starts: Names = frozenset()
 
 
 Job = Prepare | Check | Replace | Restore | Observe | Act
@@ -166,11 +169,12 @@ class Change(NamedTuple):
 
 @dataclass
 class Group:
-    """Only `records` and `pending` outlast the service."""
+    """Only `records`, `pending` and `members` outlast the service."""
 
     rules: Rules
     records: dict[str, DeliveryRecord]
     pending: PendingAction | None
+    members: Names  # the parts and dependents of the unit that worked before its last change
     offers: dict[str, Offer | str] = field(default_factory=dict)
     running: Job | None = None
     next_job: Job | None = None
@@ -184,7 +188,7 @@ class Group:
     file_retry: Backoff = field(default_factory=Backoff)
     restore_retry: Backoff = field(default_factory=Backoff)
 
-    unit: UnitView = field(default_factory=UnitView)
+    seen: UnitView = field(default_factory=UnitView)
     observed_at: float = float("-inf")
     due: float = 0.0  # of the action, or of the end of the watch
     latest: float = 0.0  # further changes do not delay the action beyond this
@@ -194,6 +198,12 @@ class Group:
     unit_retry: Backoff = field(default_factory=Backoff)
     restarted_at: float | None = None  # when a restart by systemd was last seen
     crash_loop_until: float = 0.0
+    dependents_started_for: float | None = None  # the start of the unit after which that was last done
+
+    @property
+    def unit(self) -> UnitView:
+        """With the parts that have worked. One that has failed for another reason must not block a change."""
+        return self.seen.with_parts(self.members)
 
     @property
     def rejected(self) -> Names:
@@ -225,7 +235,9 @@ def make_group(deliveries: Sequence[Delivery], state: State) -> Group:
     unit = next((each.unit for each in actions.values()), "")
     checks = tuple(dict.fromkeys(each.check for each in deliveries if each.check))
     records = {each.name: state.deliveries.get(each.name, DeliveryRecord()) for each in deliveries}
-    return Group(Rules(unit, actions, _link(deliveries), checks), records, state.pending.get(unit))
+    return Group(
+        Rules(unit, actions, _link(deliveries), checks), records, state.pending.get(unit), frozenset(state.members.get(unit, ()))
+    )
 
 
 def _link(deliveries: Sequence[Delivery]) -> dict[str, Names]:

@@ -25,6 +25,7 @@ from ssod.deliveries.group import (
     Result,
 )
 from ssod.deliveries.plan import Plan
+from ssod.deliveries.unit_reader import read_unit
 from ssod.deliveries.units import UnitView
 from ssod.deliveries.writer import FileWriter
 
@@ -38,7 +39,16 @@ def _attempt(work: Callable[[], None]) -> str:
 
 
 def _read_unit(unit: str) -> UnitView:
-    return systemd.read_unit(unit) if unit else UnitView()
+    return read_unit(unit) if unit else UnitView()
+
+
+def _act(job: Act, unit: str) -> None:
+    if limited := sorted(job.starts | ({unit, *job.members} if job.verb == "restart" else set())):
+        systemd.reset_start_limits(limited)
+    if job.verb is not None:
+        systemd.refresh_unit(job.verb, unit)
+    if job.starts:
+        systemd.start_units(sorted(job.starts))
 
 
 class JobRunner:
@@ -64,7 +74,7 @@ class JobRunner:
             case Observe():
                 return Observed(self._read_stamps(job.names), _read_unit(unit))
             case Act():
-                return Acted(_attempt(partial(systemd.refresh_unit, job.verb, unit, is_down=job.is_down)), _read_unit(unit))
+                return Acted(_attempt(partial(_act, job, unit)), _read_unit(unit))
 
     def _read_stamps(self, names: Iterable[str]) -> dict[str, str]:
         return {name: read_stamp(self._dests[name]) for name in names}
@@ -80,7 +90,7 @@ class JobRunner:
                 return Comparison(stamp, "missing")
             if not is_changed:
                 return Comparison(read_stamp(dest))
-            return Comparison(stamp, "content", copy=old_files.keep_copy(self._plan, dest, present.content) if needs_copy else "")
+            return Comparison(stamp, "content", copy=old_files.keep_copy(self._plan, dest, present) if needs_copy else "")
         except DeliveryError as error:
             return Comparison(stamp, problem=str(error))
 

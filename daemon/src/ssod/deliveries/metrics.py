@@ -60,7 +60,7 @@ class MetricsWriter:
         if not self._plan.metrics_file:
             return
         stamps = {name: stamp for group in service.groups for name, stamp in group.stamps.items()}
-        units = {group.rules.unit: group.unit for group in service.groups}
+        units = {group.rules.unit: group.seen for group in service.groups}
         host = HostView(service.state, True, stamps, units, time.time(), time.monotonic())
         states = {each.name: judge_delivery(each, host)[0] for each in self._plan.deliveries}
         contact = min(service.contacts.values(), default=host.now)

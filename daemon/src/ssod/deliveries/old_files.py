@@ -5,23 +5,28 @@ Only root can read them. The copy of a file in memory stays in memory.
 
 import os
 import shutil
+import struct
 import tempfile
 from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 
 from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.files import is_in_memory
+from ssod.deliveries.files import Permissions, PresentFile, is_in_memory
 from ssod.deliveries.plan import Plan
 from ssod.system.disk import sync_name
+
+# A copy begins with the owner, the group and the mode of the file, and with whether it was a link.
+_HEADER = struct.Struct("<IIH?")
 
 
 def _directory(parent: str) -> Path:
     return Path(parent, "old")
 
 
-def keep_copy(plan: Plan, dest: str, content: bytes) -> str:
+def keep_copy(plan: Plan, dest: str, file: PresentFile) -> str:
     """Returns its path. Raises DeliveryError."""
+    uid, gid, mode = file.permissions
     directory, path = _directory(plan.runtime_directory if is_in_memory(dest) else plan.state_directory), ""
     try:
         if not directory.exists():
@@ -29,7 +34,7 @@ def keep_copy(plan: Plan, dest: str, content: bytes) -> str:
             sync_name(directory)
         descriptor, path = tempfile.mkstemp(dir=directory)
         with os.fdopen(descriptor, "wb") as stream:
-            stream.write(content)
+            stream.write(_HEADER.pack(uid, gid, mode & 0o777, file.is_link) + file.content)
             stream.flush()
             os.fsync(descriptor)
         sync_name(Path(path))
@@ -39,14 +44,18 @@ def keep_copy(plan: Plan, dest: str, content: bytes) -> str:
     return path
 
 
-def read_copy(path: str) -> bytes | None:
+def read_copy(path: str) -> PresentFile | None:
     """None if there was no file, or if a boot has erased the copy together with the file. Raises DeliveryError."""
+    if not path:
+        return None
     try:
-        return Path(path).read_bytes() if path else None
+        stored = Path(path).read_bytes()
     except FileNotFoundError:
         return None
     except OSError as error:
         raise DeliveryError(f"{path} cannot be read: {error.strerror}") from None
+    *permissions, is_link = _HEADER.unpack_from(stored)
+    return PresentFile(stored[_HEADER.size :], Permissions(*permissions), {}, is_link)
 
 
 def remove_copy(path: str) -> None:

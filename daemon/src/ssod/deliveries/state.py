@@ -63,6 +63,7 @@ class PendingAction(msgspec.Struct, frozen=True):
     can_revert      if the unit fails, the fallbacks come back. With `is_revert`, they have come back
     is_second_try   the unit has failed after a revert, so it gets the rejected files again
     check_problem   a check fails with the old files and with the new ones
+    has_failed      the unit has failed since it last worked, which may have stopped its dependents
     """
 
     verb: Verb
@@ -75,10 +76,13 @@ class PendingAction(msgspec.Struct, frozen=True):
     is_revert: bool = False
     is_second_try: bool = False
     check_problem: str = ""
+    has_failed: bool = False
 
 
 class State(msgspec.Struct, frozen=True):
-    """`is_busy`: a change may be made or taken back soon. `crash_loops` are units. `retries` counts people's requests."""
+    """`is_busy`: a change may be made or taken back soon. `crash_loops` are units. `retries` counts people's requests.
+    `members` has, for each unit, the parts and dependents that worked before its last change.
+    """
 
     revision: str = ""
     deliveries: dict[str, DeliveryRecord] = {}
@@ -87,6 +91,7 @@ class State(msgspec.Struct, frozen=True):
     is_busy: bool = False
     crash_loops: list[str] = []
     retries: int = 0
+    members: dict[str, list[str]] = {}
 
     def in_boot(self, boot: str) -> "State":
         """After a boot, everything that the state names has happened before each unit started."""

@@ -16,6 +16,9 @@ from ssod.deliveries.units import UnitView
 from ssod.remote import RemoteClient
 from ssod.schemas.applications import ConfigLine, Configs
 
+# After this time, a unit that is still starting needs a person (seconds).
+MAX_START_SECONDS = 300
+
 DeliveryState = Literal["current", "pending", "behind", "waiting", "modified", "failed", "reverted", "unit-failed"]
 
 
@@ -131,11 +134,16 @@ def _judge_unit(name: str, host: HostView) -> tuple[DeliveryState, str]:
     unit, pending = host.units[name], host.state.pending.get(name)
     if pending is not None and pending.problem:
         return "unit-failed", pending.problem
+    if pending is not None and unit.condition == "starting" and host.now > pending.due_at:
+        is_late = host.now > pending.due_at + MAX_START_SECONDS
+        return "unit-failed" if is_late else "pending", f"{name} is still starting. Next: journalctl -u {name}"
     if pending is not None and (host.is_running or not unit.is_down):
         seconds = f"{max(0, pending.due_at - host.now):.0f} s"
         return "pending", f"watching {name} for {seconds}" if pending.is_watching else f"{pending.verb} of {name} in {seconds}"
-    if unit.condition == "failed":
-        return "unit-failed", f"{name} has failed. Next: journalctl -u {name}"
-    if unit.is_crashing(host.monotonic) or (name in host.state.crash_loops and unit.restarts and unit.condition != "stopped"):
-        return "unit-failed", f"{name} crashes, and systemd has started it again {unit.restarts} times. Next: journalctl -u {name}"
+    for each, view in ((name, unit), *sorted(unit.parts.items())):
+        next_step = f"Next: journalctl -u {each}"
+        if view.condition == "failed":
+            return "unit-failed", f"{each} has failed. {next_step}"
+        if view.is_crashing(host.monotonic) or (name in host.state.crash_loops and view.restarts and view.condition != "stopped"):
+            return "unit-failed", f"{each} crashes, and systemd has started it again {view.restarts} times. {next_step}"
     return ("unit-failed", f"the state of {name} is not known: {unit.problem}") if unit.problem else ("current", "")

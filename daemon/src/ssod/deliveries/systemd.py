@@ -3,31 +3,36 @@
 import subprocess
 import tempfile
 from collections.abc import Sequence
-from functools import partial
+from contextlib import suppress
 
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Verb
-from ssod.deliveries.units import PROPERTIES, UnitView, judge_unit
 
 # For `validate` and `check`.
 USER_COMMAND_TIMEOUT_SECONDS = 30
-# Longer than the 90 s that systemd gives a unit to stop, and again to start.
+# Longer than the 90 s that systemd gives a unit to reload.
 COMMAND_TIMEOUT_SECONDS = 300
+# A unit may never get ready with a wrong value, and must still get the next one.
+RESTART_WAIT_SECONDS = 2
 # systemd 252 loads a credential of 873,000 bytes, and 257 one of 1 MiB.
 ALWAYS_LOADABLE_BYTES = 800_000
 
 
-def _run(*command: str, content: bytes = b"") -> subprocess.CompletedProcess[bytes]:
+class _TimedOut(DeliveryError):
+    pass
+
+
+def _run(*command: str, content: bytes = b"", timeout: int = COMMAND_TIMEOUT_SECONDS) -> subprocess.CompletedProcess[bytes]:
     try:
-        return subprocess.run(command, input=content, capture_output=True, timeout=COMMAND_TIMEOUT_SECONDS, check=False)  # noqa: S603
+        return subprocess.run(command, input=content, capture_output=True, timeout=timeout, check=False)  # noqa: S603
     except subprocess.TimeoutExpired:
-        raise DeliveryError(f"{command[0]} has not ended within {COMMAND_TIMEOUT_SECONDS} s") from None
+        raise _TimedOut(f"{command[0]} has not ended within {timeout} s") from None
     except OSError as error:
         raise DeliveryError(f"{command[0]} cannot be run: {error.strerror}") from None
 
 
-def _run_checked(*command: str, content: bytes = b"") -> bytes:
-    done = _run(*command, content=content)
+def _run_checked(*command: str, content: bytes = b"", timeout: int = COMMAND_TIMEOUT_SECONDS) -> bytes:
+    done = _run(*command, content=content, timeout=timeout)
     if done.returncode != 0:
         raise DeliveryError(f"`{' '.join(command)}` has failed: {' '.join(done.stderr.decode(errors='replace').split())}")
     return done.stdout
@@ -48,6 +53,7 @@ def _run_transient(words: Sequence[str], *settings: str) -> str:
     logs. Its output may quote a value, so drop it.
     """
     limits = (f"RuntimeMaxSec={USER_COMMAND_TIMEOUT_SECONDS}", "TimeoutStopSec=2", "LimitCORE=0")
+    settings += ("ExecStopPost=test ${EXIT_CODE} = exited",)  # for systemd, an end by SIGTERM is a success
     properties = (f"--property={each}" for each in ("StandardOutput=null", "StandardError=null", *limits, *settings))
     # systemd would expand $NAME.
     done = _run("systemd-run", "--quiet", "--wait", "--collect", *properties, "--", *(word.replace("$", "$$") for word in words))
@@ -69,6 +75,11 @@ def check(command: Sequence[str]) -> None:
         raise DeliveryError(f"`{' '.join(command)}` fails ({reason})")
 
 
+def is_writable(directory: str) -> bool:
+    """Outside the sandbox. Raises DeliveryError."""
+    return not _run_transient(["test", "-w", directory])
+
+
 def require_loadable(name: str, value: bytes, directory: str) -> None:
     """Try a large credential in a unit, because the limit depends on the version of systemd. Raises DeliveryError, OSError."""
     if len(value) > ALWAYS_LOADABLE_BYTES:
@@ -79,27 +90,26 @@ def require_loadable(name: str, value: bytes, directory: str) -> None:
                 raise DeliveryError(f"this systemd cannot load a credential of {len(value):,} bytes. Next: deliver it as a file")
 
 
-def read_properties(unit: str, *names: str) -> dict[str, str]:
+def read_units(units: Sequence[str], *names: str) -> dict[str, dict[str, str]]:
     """A unit has only the properties of its type. Raises DeliveryError."""
-    instance = unit.replace("@.", "@any.")  # systemd describes only the instances of a template
-    lines = _run_checked("systemctl", "show", f"--property={','.join(names)}", "--", instance).decode(errors="replace").splitlines()
-    return {name: value for name, _, value in (line.partition("=") for line in lines)}
+    instances = (each.replace("@.", "@any.") for each in units)  # systemd describes only the instances of a template
+    text = _run_checked("systemctl", "show", f"--property={','.join(names)}", "--", *instances).decode(errors="replace")
+    blocks = (
+        {name: value for name, _, value in (line.partition("=") for line in each.splitlines())} for each in text.split("\n\n")
+    )
+    return {unit: next(blocks, {}) for unit in units}
 
 
-def read_unit(unit: str) -> UnitView:
-    try:
-        return judge_unit(read_properties(unit, *PROPERTIES), partial(_read_last_job, unit))
-    except DeliveryError as error:
-        return UnitView(problem=str(error))
+def read_properties(unit: str, *names: str) -> dict[str, str]:
+    """Raises DeliveryError."""
+    return read_units([unit], *names)[unit]
 
 
-def _read_last_job(unit: str) -> str:
-    """Only the journal tells a unit that was stopped from one that has ended."""
-    jobs = (f"JOB_TYPE={each}" for each in ("start", "stop", "restart", "reload"))
+def read_journal(*arguments: str) -> str:
+    """What systemd itself has logged since the boot. Empty if that cannot be read."""
     try:
         _run("journalctl", "--sync")
-        options = ("--boot", "--lines=1", "--quiet", "--output=cat", "--output-fields=JOB_TYPE")
-        return _run("journalctl", *options, "_PID=1", f"UNIT={unit}", *jobs).stdout.decode(errors="replace").strip()
+        return _run("journalctl", "--boot", "--quiet", "_PID=1", *arguments).stdout.decode(errors="replace")
     except DeliveryError:
         return ""
 
@@ -113,8 +123,20 @@ def require_unit(unit: str, *, must_reload: bool) -> None:
         raise DeliveryError(f"{unit} cannot reload, because it has no ExecReload=. Next: write restart instead of reload")
 
 
-def refresh_unit(verb: Verb, unit: str, *, is_down: bool) -> None:
-    """Raises DeliveryError."""
-    if is_down:
-        _run("systemctl", "reset-failed", "--", unit)  # otherwise, the limit for starts may refuse it
-    _run_checked("systemctl", "restart" if is_down else verb, "--", unit)
+def reset_start_limits(units: Sequence[str]) -> None:
+    """Otherwise, a restart may stop a unit, and the limit may refuse to start it. Raises DeliveryError."""
+    _run("systemctl", "reset-failed", "--", *units)
+
+
+def refresh_unit(verb: Verb, unit: str) -> None:
+    """A slow restart goes on after this has returned. Raises DeliveryError."""
+    if verb == "reload":
+        _run_checked("systemctl", verb, "--", unit)
+    else:
+        with suppress(_TimedOut):
+            _run_checked("systemctl", verb, "--", unit, timeout=RESTART_WAIT_SECONDS)
+
+
+def start_units(units: Sequence[str]) -> None:
+    """Does not wait for the result. Raises DeliveryError."""
+    _run("systemctl", "restart", "--no-block", "--", *units)  # `start` would wait for RestartSec=

@@ -266,6 +266,7 @@ def _judge_checks(group: Group, change: Change, result: Checked, now: Now) -> No
 
 
 def _commit(group: Group, change: Change, stamps: Mapping[str, str], check_problem: str, now: Now) -> None:
+    unit_watch.choose_members(group, now)
     keeps_fallbacks = not change.is_quiet and unit_watch.can_revert(group, now)
     for name, offer in change.offers.items():
         record = group.records[name]

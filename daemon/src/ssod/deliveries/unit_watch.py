@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 
 from msgspec.structs import replace
 
-from ssod.deliveries.group import Act, Acted, Backoff, Check, Checked, Group, Now
+from ssod.deliveries.group import Act, Acted, Backoff, Check, Checked, Group, Names, Now
 from ssod.deliveries.plan import Verb
 from ssod.deliveries.state import OldFile, PendingAction
 from ssod.deliveries.units import STABLE_SECONDS, UnitView
@@ -55,12 +55,15 @@ def hurry(group: Group, now: Now) -> None:
         _set_pending(group, replace(pending, problem=pending.problem if pending.check_problem else ""), now, now.monotonic)
 
 
-def note_unit(group: Group, unit: UnitView, now: Now) -> None:
+def note_unit(group: Group, seen: UnitView, now: Now) -> None:
     """A loop of crashes ends when the unit has run for longer than it did between them."""
-    before, group.unit = group.unit, unit
+    before, group.seen = group.unit, seen
+    unit = group.unit
+    if group.pending is not None and (unit.is_down or (unit.restarts > before.restarts and before.condition != "unknown")):
+        group.pending = replace(group.pending, has_failed=True)
     if "unknown" in (before.condition, unit.condition):
         return
-    if unit.restarts < before.restarts or unit.condition == "stopped":
+    if unit.restarts < before.restarts or unit.condition == "stopped" or unit.recycles:
         group.restarted_at, group.crash_loop_until = None, 0.0
     elif unit.restarts > before.restarts:
         if group.restarted_at is not None:
@@ -68,6 +71,12 @@ def note_unit(group: Group, unit: UnitView, now: Now) -> None:
             if interval <= MAX_CRASH_INTERVAL:
                 group.crash_loop_until = now.monotonic + max(STABLE_SECONDS, 1.5 * interval)
         group.restarted_at = now.monotonic
+
+
+def choose_members(group: Group, now: Now) -> None:
+    """Call this at each change."""
+    working = {name for name, each in group.seen.members.items() if each.is_up and not each.is_crashing(now.monotonic)}
+    group.members = frozenset(working if group.pending is None else group.members | working)
 
 
 def can_revert(group: Group, now: Now) -> bool:
@@ -101,7 +110,9 @@ def schedule_action(group: Group, names: Collection[str], now: Now, *, can_rever
         due = now.monotonic
     check_problem = check_problem if verb == "restart" else ""  # a reload with bad files stops nothing
     pending = PendingAction(verb, spread, replaced_at=now.monotonic, can_revert=can_revert, check_problem=check_problem)
-    _set_pending(group, replace(pending, is_second_try=before is not None and before.is_second_try), now, due)
+    if before is not None:
+        pending = replace(pending, is_second_try=before.is_second_try, has_failed=before.has_failed)
+    _set_pending(group, pending, now, due)
     group.failure = ""
 
 
@@ -115,14 +126,18 @@ def follow_restore(group: Group, files: Mapping[str, OldFile], now: Now) -> None
         schedule_action(group, files.keys(), now, can_revert=pending is not None and pending.can_revert)
 
 
-def observe(group: Group, unit: UnitView, now: Now) -> None:
-    has_restarted = unit.restarts > group.unit.restarts
-    note_unit(group, unit, now)
-    group.observed_at = now.monotonic
+def observe(group: Group, seen: UnitView, now: Now) -> None:
+    restarts = group.unit.restarts
+    note_unit(group, seen, now)
+    unit, group.observed_at = group.unit, now.monotonic
+    has_restarted = unit.restarts > restarts
     if group.failure:
         return
+    if unit.condition == "running" and not has_restarted and not (group.pending and group.pending.has_failed):
+        group.members -= {name for name, each in seen.members.items() if each.condition == "stopped"}  # by a person
     if group.pending is None:
-        if unit.is_down or unit.condition == "ended" or (has_restarted and now.monotonic < group.crash_loop_until):
+        is_down = (unit.is_down or unit.condition == "ended") and not unit.recycles
+        if is_down or (has_restarted and now.monotonic < group.crash_loop_until):
             _try_newest_again(group, now)
     elif group.pending.is_watching:
         _watch(group, group.pending, now)
@@ -143,24 +158,32 @@ def _try_newest_again(group: Group, now: Now) -> None:
         group.try_again(names)
 
 
+def _is_down(unit: UnitView, pending: PendingAction) -> bool:
+    return unit.is_down or (unit.condition == "ended" and (pending.is_revert or pending.is_second_try))
+
+
 def _act_if_due(group: Group, pending: PendingAction, now: Now) -> None:
-    unit = group.unit
-    is_down = unit.is_down or (unit.condition == "ended" and (pending.is_revert or pending.is_second_try))
-    has_failed = bool(pending.problem) and not pending.check_problem
-    is_due = now.monotonic >= group.due or (is_down and not has_failed)
-    if unit.is_up and pending.replaced_at is not None and unit.started_at > pending.replaced_at:
+    unit, seen, is_down = group.unit, group.seen, _is_down(group.unit, pending)
+    is_retry = bool(pending.problem) and not pending.check_problem
+    is_due = now.monotonic >= group.due or (is_down and not is_retry)
+    has_files = seen.is_up and pending.replaced_at is not None and seen.started_at > pending.replaced_at
+    # systemd drops a reload during a start, and its signal kills a program that has no handler yet.
+    is_young = unit.condition == "starting" or (unit.is_up and now.monotonic < unit.started_at + QUIET_SECONDS)
+    if has_files and unit.is_up:
         _begin_watch(group, pending, now)  # it has read the files by itself
     elif not is_due or unit.condition == "stopping" or (group.dirty and now.monotonic < group.latest):
         return
     elif unit.condition == "unknown":
         group.pending = replace(pending, problem=unit.problem)
-    elif not (unit.is_up or is_down):
+    elif not (seen.is_up or is_down):
         group.say(f"{group.rules.unit} does not run, and gets its files at its next start")
         _finish(group)
     elif pending.check_problem and not is_down and group.rules.checks:
         group.next_job = Check(group.rules.checks)
-    elif not (has_failed and unit.condition == "restarting"):  # systemd repeats that itself
-        group.next_job = Act(pending.verb, is_down)
+    elif not (is_retry and unit.condition == "restarting") and not (pending.verb == "reload" and is_young):
+        starts = (name for name, each in seen.parts.items() if each.is_down or (name in group.members and _is_down(each, pending)))
+        verb = None if has_files else pending.verb if seen.is_up else "restart"
+        group.next_job = Act(verb, group.members, frozenset(starts))
 
 
 def judge_last_checks(group: Group, result: Checked, now: Now) -> None:
@@ -176,7 +199,9 @@ def judge_last_checks(group: Group, result: Checked, now: Now) -> None:
 
 
 def finish_action(group: Group, result: Acted, now: Now) -> None:
-    group.unit, group.restarted_at, group.crash_loop_until = result.unit, None, 0.0
+    if group.pending is not None and group.pending.is_watching:
+        return  # it has only started dependents
+    group.seen, group.restarted_at, group.crash_loop_until = result.unit, None, 0.0
     if group.pending is None or (result.problem and result.unit.condition == "stopped"):
         return
     pending = replace(group.pending, check_problem="")
@@ -196,6 +221,7 @@ def _begin_watch(group: Group, pending: PendingAction, now: Now) -> None:
 
 def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     unit, name, is_over = group.unit, group.rules.unit, now.monotonic >= group.due
+    failed = next((part for part, each in unit.parts.items() if part in group.members and each.is_down and group.seen.is_up), name)
     if unit.condition == "unknown":
         return
     group.restarts_before = unit.restarts if group.restarts_before is None else min(group.restarts_before, unit.restarts)
@@ -203,14 +229,25 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     # One crash with the old files must not bring back the new ones, which are known to fail.
     has_crashed = crashes > 1 or (is_over and unit.is_down) if pending.is_revert else crashes > 0
     if has_crashed or unit.condition == "failed":
-        _fail(group, pending, f"{name} has failed", now)
+        _fail(group, pending, f"{failed} has failed", now)
     elif unit.condition == "ended" and (pending.can_revert or pending.is_revert):
         _fail(group, pending, f"{name} has ended", now)
-    elif crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.settle:
-        return
-    elif is_over and unit.condition not in ("starting", "stopping"):
+    elif lost := _find_lost_dependents(group, pending):
+        group.say(f"{name} runs again, so the units that have stopped with it are started: {', '.join(sorted(lost))}")
+        group.next_job, group.dependents_started_for = Act(None, starts=lost), unit.started_at
+    elif unit.condition in ("starting", "stopping"):
+        group.due = now.monotonic + group.rules.settle  # only systemd limits a start
+    elif is_over and not (crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.settle):
         group.unit_retry = group.unit_retry if pending.is_revert else Backoff()
         _finish(group)
+
+
+def _find_lost_dependents(group: Group, pending: PendingAction) -> Names:
+    """systemd stops them when the unit fails, but does not start them again."""
+    unit = group.unit
+    if not pending.has_failed or unit.condition != "running" or group.dependents_started_for == unit.started_at:
+        return frozenset()
+    return frozenset(name for name, each in unit.dependents.items() if name in group.members and not each.is_up)
 
 
 def _finish(group: Group) -> None:
@@ -220,6 +257,7 @@ def _finish(group: Group) -> None:
 
 
 def _fail(group: Group, pending: PendingAction, reason: str, now: Now) -> None:
+    pending = replace(pending, has_failed=True)
     if pending.can_revert and any(each.fallback for each in group.records.values()):
         # Files that it has refused before may fit the new ones, as a certificate fits its key.
         group.pending, group.failure, group.is_urgent = replace(pending, is_watching=False), reason, True
@@ -255,5 +293,5 @@ def _revert(group: Group, now: Now) -> None:
     for name in names:
         record = group.records[name]
         group.update(name, undo=record.fallback, fallback=None, offer="", reverted=group.failure, incoming=record.versions)
-    group.pending, group.failure = PendingAction(_choose_verb(group, names), 0.0, now.wall, is_revert=True), ""
-    group.latest = now.monotonic
+    group.pending = PendingAction(_choose_verb(group, names), 0.0, now.wall, is_revert=True, has_failed=True)
+    group.failure, group.latest = "", now.monotonic

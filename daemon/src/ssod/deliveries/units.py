@@ -1,30 +1,39 @@
 """Judges the condition of a unit from what systemd shows of it."""
 
 import signal
-from collections.abc import Callable, Mapping
-from typing import Literal, NamedTuple
+from collections.abc import Container, Mapping
+from types import MappingProxyType
+from typing import Literal, NamedTuple, Protocol
 
 # `restarting`: it has crashed, and systemd will start it again. `ended`: it has ended by itself, without an error.
 # `stopped`: a person has stopped it, or it runs only on demand.
 Condition = Literal["running", "starting", "stopping", "restarting", "failed", "ended", "stopped", "unknown"]
 
 PROPERTIES = (
-    *("ActiveState", "SubState", "Result", "Type", "TriggeredBy", "Job"),
+    *("ActiveState", "SubState", "Result", "Type", "RemainAfterExit", "TriggeredBy", "Job", "RuntimeMaxUSec"),
     *("NRestarts", "ExecMainCode", "ExecMainStatus", "InactiveExitTimestampMonotonic"),
 )
 # After repeated crashes, a unit must run this long before it counts as working (seconds).
 STABLE_SECONDS = 15.0
 # ExecMainCode and ExecMainStatus after a SIGTERM. Java and shells end with 128 plus the signal.
 _TERMINATED = {("1", str(128 + signal.SIGTERM)), ("2", str(int(signal.SIGTERM)))}
+_WORST_FIRST: tuple[Condition, ...] = ("failed", "restarting", "ended", "starting")
 
 
 class UnitView(NamedTuple):
-    """`restarts` counts those by systemd. `started_at` is by the monotonic clock. `problem` says why the condition is unknown."""
+    """`restarts` counts those by systemd. With `recycles`, the last one was planned. `started_at` is by the monotonic clock.
+    `problem` says why the condition is unknown.
+
+    `parts` are restarted or reloaded with the unit, such as the services of a target. `dependents` stop if the unit fails.
+    """
 
     condition: Condition = "unknown"
     restarts: int = 0
     started_at: float = 0.0
     problem: str = ""
+    recycles: bool = False
+    parts: Mapping[str, "UnitView"] = MappingProxyType({})
+    dependents: Mapping[str, "UnitView"] = MappingProxyType({})
 
     @property
     def is_down(self) -> bool:
@@ -34,31 +43,68 @@ class UnitView(NamedTuple):
     def is_up(self) -> bool:
         return self.condition in ("running", "starting")
 
+    @property
+    def members(self) -> dict[str, "UnitView"]:
+        return {**self.dependents, **self.parts}
+
     def is_crashing(self, now: float) -> bool:
         """Between two crashes, a unit can look healthy."""
-        return self.is_down or (self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS)
+        is_young = self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS
+        return not self.recycles and (self.is_down or is_young)
+
+    def with_parts(self, names: Container[str]) -> "UnitView":
+        """The unit and these parts as one unit, which is as bad as the worst of them."""
+        if not (parts := [each for name, each in self.parts.items() if name in names and each.condition != "stopped"]):
+            return self
+        conditions = {"starting" if each.condition == "stopping" else each.condition for each in parts if self.is_up}
+        return self._replace(
+            condition=next((each for each in _WORST_FIRST if each in conditions), self.condition),
+            restarts=sum(each.restarts for each in (self, *parts)),
+            started_at=max(each.started_at for each in (self, *parts)),
+            recycles=all(each.recycles for each in (self, *parts) if each.restarts or not each.is_up),
+        )
 
 
-def judge_unit(properties: Mapping[str, str], read_last_job: Callable[[], str]) -> UnitView:
-    """`read_last_job` gets the type of the unit's last job from the journal, or an empty text."""
+class Run(NamedTuple):
+    """`result` is that of systemd, such as `success` or `timeout`."""
+
+    seconds: float = 0.0
+    result: str = ""
+
+
+class Journal(Protocol):
+    def read_last_job(self) -> str:
+        """Its type, or an empty text."""
+
+    def read_last_run(self) -> Run:
+        """The last one that has ended."""
+
+
+def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
     restarts, started_at = (int(properties.get(name) or 0) for name in ("NRestarts", "InactiveExitTimestampMonotonic"))
-    return UnitView(_judge_condition(properties, read_last_job), restarts, started_at / 1e6)
+    condition = _judge_condition(properties, journal)
+    is_restarted = properties.get("SubState", "").startswith("auto-restart") or (restarts and condition in ("running", "starting"))
+    run = journal.read_last_run() if is_restarted else Run()
+    is_planned = run.result == "success" or (run.result == "timeout" and properties.get("RuntimeMaxUSec") != "infinity")
+    return UnitView(condition, restarts, started_at / 1e6, recycles=is_planned and run.seconds >= STABLE_SECONDS)
 
 
-def _judge_condition(properties: Mapping[str, str], read_last_job: Callable[[], str]) -> Condition:
-    state = properties.get("ActiveState")
+def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
+    state, is_oneshot = properties.get("ActiveState"), properties.get("Type") == "oneshot"
     if properties.get("SubState", "").startswith("auto-restart"):
         return "ended" if properties.get("Result") == "success" else "restarting"
     if state == "deactivating":
         return "stopping"
-    if state == "activating" or (state in ("inactive", "failed") and properties.get("Job")):
-        return "starting"
+    if state == "activating" or properties.get("Job"):
+        # A restart would kill a job halfway.
+        return "stopped" if is_oneshot and properties.get("RemainAfterExit") != "yes" else "starting"
     if state == "failed":
         # systemd also sends SIGTERM, after a timeout. Then the result differs.
         is_terminated = (properties.get("ExecMainCode"), properties.get("ExecMainStatus")) in _TERMINATED
         is_terminated &= properties.get("Result") in ("exit-code", "signal")
-        return "stopped" if is_terminated or read_last_job() == "stop" else "failed"
+        last_job = journal.read_last_job()
+        return "stopped" if last_job == "stop" or (is_terminated and not last_job) else "failed"
     if state == "inactive":
-        runs_on_demand = properties.get("Type") == "oneshot" or properties.get("TriggeredBy")
-        return "ended" if not runs_on_demand and read_last_job() in ("start", "restart", "reload") else "stopped"
+        runs_on_demand = is_oneshot or properties.get("TriggeredBy")
+        return "ended" if not runs_on_demand and journal.read_last_job() in ("start", "restart", "reload") else "stopped"
     return "running"

@@ -18,10 +18,12 @@ class FileWriter:
         self._delivery = delivery
         self._runtime_directory = runtime_directory
         self._has_validated = False
-        self._had_directory = self._was_read_only = False
-        with suppress(OSError):
-            self._was_read_only = bool(os.statvfs(os.path.dirname(delivery.dest)).f_flag & os.ST_RDONLY)
+        self._directory = os.path.dirname(delivery.dest)
+        self._had_directory = self._is_sandboxed = False
+        with suppress(OSError, DeliveryError):
+            is_read_only = os.statvfs(self._directory).f_flag & os.ST_RDONLY
             self._had_directory = True
+            self._is_sandboxed = bool(is_read_only) and systemd.is_writable(self._directory)  # another start would not help
 
     @contextmanager
     def _destination(self) -> Iterator[Destination]:
@@ -32,7 +34,8 @@ class FileWriter:
         except OSError as error:
             # The unit of the service makes the directories below /run.
             is_made_at_start = error.errno == errno.ENOENT and self._had_directory and dest.startswith(("/run/", "/var/run/"))
-            if is_made_at_start or (error.errno == errno.EROFS and not self._was_read_only):
+            is_blocked = error.errno == errno.EROFS and not self._is_sandboxed and systemd.is_writable(self._directory)
+            if is_made_at_start or is_blocked:
                 raise SandboxOutdated(dest) from None
             next_step = ". Next: create its directory, or run site.yml" if error.errno == errno.ENOENT else ""
             raise DeliveryError(f"{dest} cannot be written: {error.strerror}{next_step}") from None
@@ -42,7 +45,7 @@ class FileWriter:
         permissions = resolve_permissions(self._delivery)
         with self._destination() as destination:
             present = destination.read()
-        is_changed = present is None or self._open(present.content) != content
+        is_changed = present is None or present.is_link or self._open(present.content) != content
         # Also check a current file once. Otherwise, a wrong command would be noticed only when a password has changed.
         if is_changed or not self._has_validated:
             self._validate(content)
@@ -54,15 +57,15 @@ class FileWriter:
     def stage(self, content: bytes) -> None:
         """Call `commit` or `discard` afterwards."""
         name = self._delivery.credential
-        self._stage_stored(systemd.encrypt_credential(name, content) if name else content)
+        stored = systemd.encrypt_credential(name, content) if name else content
+        self._stage_stored(PresentFile(stored, resolve_permissions(self._delivery), {}))
 
-    def _stage_stored(self, stored: bytes) -> None:
-        permissions = resolve_permissions(self._delivery)
+    def _stage_stored(self, file: PresentFile) -> None:
         with self._destination() as destination:
             present = destination.read()
             # Whoever may write to the directory could plant a file whose ACL lets him read.
-            is_trusted = present is not None and present.permissions.uid in (0, permissions.uid)
-            destination.stage(PresentFile(stored, permissions, present.attributes if present and is_trusted else {}))
+            is_trusted = present is not None and present.permissions.uid in (0, file.permissions.uid)
+            destination.stage(file._replace(attributes=present.attributes) if present and is_trusted else file)
 
     def commit(self) -> None:
         """Call `sync` afterwards."""
@@ -87,16 +90,16 @@ class FileWriter:
             self.discard()
         self.sync()
 
-    def restore(self, stored: bytes | None) -> None:
+    def restore(self, stored: PresentFile | None) -> None:
         """`stored` is from `prepare`. None removes the file, except a credential: its unit could not start without one."""
-        if not os.path.isdir(os.path.dirname(self._delivery.dest)):
+        if not os.path.isdir(self._directory):
             return
         try:
             with self._destination() as destination:
                 if stored is None and not self._delivery.credential:
                     destination.remove()
                 present = destination.read()
-            if stored is not None and (present is None or present.content != stored):
+            if stored is not None and (present is None or present._replace(attributes={}) != stored):
                 self._stage_stored(stored)
                 self.commit()
         finally:

@@ -19,7 +19,6 @@ from ssod.cli.common.session import client_config_path
 from ssod.cli.common.tables import build_table
 from ssod.cli.common.tls_transport import UNREACHABLE_NEXT_STEP, load_client_config
 from ssod.core.pending import PENDING_SUFFIX
-from ssod.deliveries import systemd
 from ssod.deliveries.certificate import explain_outage, read_expiry
 from ssod.deliveries.check import check_pending_value, check_plan
 from ssod.deliveries.errors import DeliveryError, SandboxOutdated
@@ -29,6 +28,7 @@ from ssod.deliveries.plan import Plan
 from ssod.deliveries.state import State, find_lock_holder, lock_state, read_state
 from ssod.deliveries.status import HostView, Status, ask_servers, build_status, is_settled
 from ssod.deliveries.template import ConfigName
+from ssod.deliveries.unit_reader import merge_aliases, read_unit
 from ssod.remote import RemoteClient
 
 DEFAULT_PLAN = Path("/etc/ssoctl/deliveries.json")
@@ -55,9 +55,9 @@ def deliver(context: typer.Context, file: PlanFile = DEFAULT_PLAN) -> None:
     try:
         if not lock_state(plan.lock_file):
             raise CommandRefused("the service runs already", next_step="to see its state: ssoctl deliver status")
-        run_service(plan, config)
+        run_service(merge_aliases(plan), config)
     except SandboxOutdated as error:
-        raise TemporaryError(f"the directory of {error} is new, so the service must start again") from None
+        raise TemporaryError(f"the directory of {error} is new or has become writable, so the service must start again") from None
     except (DeliveryError, OSError) as error:
         raise UsageError(f"the service cannot run: {error}", next_step="run site.yml for this host") from None
 
@@ -149,6 +149,7 @@ def status(
     """
     plan, config = _read_plan(file), load_client_config(client_config_path())
     with _reading_state():
+        plan = merge_aliases(plan)
         _wait_for_state(plan, wait, lambda state: is_settled(plan, state))
         servers = ask_servers(RemoteClient(config), [each.parse_template() for each in plan.deliveries])
         found = build_status(plan, _read_host(plan), servers, read_expiry(config.certificate))
@@ -172,7 +173,7 @@ def _read_plan(file: Path) -> Plan:
 
 def _read_host(plan: Plan) -> HostView:
     """A file that the service replaces during this read would look like somebody else's change."""
-    units = {unit: systemd.read_unit(unit) for unit in {each.action.unit for each in plan.deliveries if each.action}}
+    units = {unit: read_unit(unit) for unit in {each.action.unit for each in plan.deliveries if each.action}}
     while True:
         state, stamps = read_state(plan.state_file), {each.name: read_stamp(each.dest) for each in plan.deliveries}
         if state.deliveries == read_state(plan.state_file).deliveries:

@@ -1,0 +1,103 @@
+"""Reads a unit, and the units that are tied to it, from systemd and its journal."""
+
+import functools
+import itertools
+import json
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from ssod.deliveries import systemd
+from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.plan import Plan
+from ssod.deliveries.units import PROPERTIES, Run, UnitView, judge_unit
+
+_PARTS, _DEPENDENTS = ("ConsistsOf", "PropagatesReloadTo"), ("RequiredBy", "BoundBy")
+_PROPERTIES = ("Id", "StateChangeTimestampMonotonic", *_PARTS, *_DEPENDENTS, *PROPERTIES)
+# The MESSAGE_ID of a unit's start, of its end without an error, and of its failure (systemd's catalog).
+_STARTED, _ENDED, _FAILED = (
+    "39f53479d3a045ac8e11786248231fbf",
+    "7ad2d189f7e94e70a38c781354912448",
+    "d9b373ed55a64feb8242e02dbe79a49c",
+)
+
+Properties = Mapping[str, Mapping[str, str]]
+
+
+@functools.lru_cache(maxsize=1024)
+def _read_entries(journal: "_Journal", *matches: str) -> list[dict[str, str]]:
+    """The last three. They stay the same until the unit changes its state."""
+    text = systemd.read_journal(
+        "--lines=3", "--output=json", "--output-fields=JOB_TYPE,MESSAGE_ID,UNIT_RESULT", f"UNIT={journal.unit}", *matches
+    )
+    return sorted(map(json.loads, text.splitlines()), key=lambda entry: int(entry["__MONOTONIC_TIMESTAMP"]))
+
+
+class _Journal(NamedTuple):
+    """Only the journal tells a unit that was stopped from one that has ended, and how long it has run."""
+
+    unit: str
+    changed_at: str
+
+    def read_last_job(self) -> str:
+        entries = _read_entries(self, *(f"JOB_TYPE={each}" for each in ("start", "stop", "restart", "reload")))
+        return entries[-1]["JOB_TYPE"] if entries else ""
+
+    def read_last_run(self) -> Run:
+        entries = _read_entries(self, *(f"MESSAGE_ID={each}" for each in (_STARTED, _ENDED, _FAILED)))
+        for start, end in reversed(list(itertools.pairwise(entries))):
+            if end["MESSAGE_ID"] != _STARTED:
+                seconds = (int(end["__MONOTONIC_TIMESTAMP"]) - int(start["__MONOTONIC_TIMESTAMP"])) / 1e6
+                return Run(seconds, end.get("UNIT_RESULT", "success")) if start["MESSAGE_ID"] == _STARTED else Run()
+        return Run()
+
+
+def read_unit(unit: str) -> UnitView:
+    try:
+        shown = _read_tied_units(unit)
+    except DeliveryError as error:
+        return UnitView(problem=str(error))
+    views = {
+        name: judge_unit(each, _Journal(each.get("Id") or name, each.get("StateChangeTimestampMonotonic", "")))
+        for name, each in shown.items()
+    }
+    parts = _follow(shown, [unit], (*_PARTS, *_DEPENDENTS) if unit.endswith(".target") else _PARTS)
+    dependents = _follow(shown, _list_ties(shown, parts, _DEPENDENTS), (*_PARTS, *_DEPENDENTS))
+    own = {unit, shown[unit].get("Id", unit)}
+    return views[unit]._replace(
+        parts={name: views[name] for name in parts - own}, dependents={name: views[name] for name in dependents - own}
+    )
+
+
+def _read_tied_units(unit: str) -> Properties:
+    shown, names = dict[str, Mapping[str, str]](), {unit}
+    while names:
+        shown |= systemd.read_units(sorted(names), *_PROPERTIES)
+        names = _list_ties(shown, names, (*_PARTS, *_DEPENDENTS)) - shown.keys()
+    return shown
+
+
+def _list_ties(shown: Properties, names: Iterable[str], ties: Iterable[str]) -> set[str]:
+    words = (word for name, tie in itertools.product(names, ties) for word in shown[name].get(tie, "").split())
+    return {word[1:-1].replace("\\\\", "\\") if word.startswith('"') else word for word in words}  # systemctl quotes a backslash
+
+
+def _follow(shown: Properties, first: Iterable[str], ties: Iterable[str]) -> set[str]:
+    found = set(first)
+    while more := _list_ties(shown, found, ties) - found:
+        found |= more
+    return found
+
+
+def merge_aliases(plan: Plan) -> Plan:
+    """Give each unit one name, so that its files change together. Raises DeliveryError."""
+    units = sorted({each.action.unit for each in plan.deliveries if each.action})
+    if len(units) <= 1:
+        return plan
+    first: dict[str, str] = {}
+    names = {unit: first.setdefault(each.get("Id") or unit, unit) for unit, each in systemd.read_units(units, "Id").items()}
+    deliveries = (
+        replace(each, action=each.action and replace(each.action, unit=names[each.action.unit])) for each in plan.deliveries
+    )
+    return replace(plan, deliveries=tuple(deliveries))

@@ -1,0 +1,93 @@
+"""A wrong and a right value for units that are not one simple service: a target, an alias, a job, and units with dependents or limits."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+import pytest
+from support.billing import Billing
+from support.environment import Environment
+from support.waiting import wait_for
+
+HOST, APPLICATION = "web2", "/v1/applications/kinds"
+# It gets the name of its file, and what to do with a wrong value.
+PROGRAM = 'grep -q wrong "/etc/kinds/$1" && eval "$2"; cp "/etc/kinds/$1" "/run/kinds/$1" && systemd-notify --ready && exec sleep infinity'
+
+
+def service(name: str, on_wrong_value: str = "exit 1", more: str = "") -> str:
+    return f'[Service]\nExecStart=sh /etc/kinds/program {name} "{on_wrong_value}"\nType=notify\nNotifyAccess=all\n{more}\n'
+
+
+UNITS = {
+    "kind-all.target": "[Unit]\nWants=kind-part.service\n",
+    "kind-part.service": service("part", more="Restart=on-failure\nRestartSec=5\n[Unit]\nPartOf=kind-all.target"),
+    "kind-base.service": service("base"),
+    r"kind-bound\x2dunit.service": "[Unit]\nBindsTo=kind-base.service\nAfter=kind-base.service\n[Service]\nExecStart=sleep infinity\n",
+    "kind-quits.service": service("quits", "systemd-notify --ready; exit 0"),
+    "kind-limited.service": service("limited", "systemd-notify --ready; exit 143", "[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1"),
+    "kind-hangs.service": service("hangs", "sleep infinity", "TimeoutStartSec=infinity"),
+    "kind-job.service": "[Service]\nType=oneshot\nExecStart=sleep infinity\n",
+    "kind-recycles.service": "[Service]\nExecStart=sleep infinity\nRuntimeMaxSec=16\nRestart=always\n",
+}
+# Each file, and the unit that its delivery names.
+RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits"} | {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job")}
+READERS = ("part", "base", "quits", "limited", "hangs")
+KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
+
+
+def store(env: Environment, value: str) -> None:
+    env.api("m1", "PUT", f"{APPLICATION}/config/all", {"properties": {"value": value}})
+
+
+def read_states(clients: Billing) -> dict[str, str]:
+    return {name.removeprefix("/etc/kinds/"): each["state"] for name, each in clients.status(HOST).items()}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    (template := tmp_path_factory.mktemp("kinds") / "value.j2").write_text("@sso(kinds/all/value)\n")
+    (constant := template.with_name("constant.j2")).write_text("@sso(kinds/constant/value)\n")
+    env.api("m1", "PUT", APPLICATION, {"enabled": True, "users": [f"certificate:{HOST}"], "fields": [{"name": "value", "masked": True}]})
+    env.api("m1", "PUT", f"{APPLICATION}/config/constant", {"properties": {"value": "first"}})
+    store(env, "first")
+    env.ssh(HOST, "mkdir -p /etc/kinds /run/kinds; cat >/etc/kinds/program", stdin=PROGRAM.encode())
+    for name, text in UNITS.items():
+        env.ssh(HOST, f"cat >'/etc/systemd/system/{name}'", stdin=text.encode())
+    units = " ".join(f"'{name}'" for name in UNITS)
+    env.ssh(
+        HOST,
+        f"""cd /etc/kinds; echo first | tee {" ".join(RESTARTS)} checked recycles; chmod 600 *
+        ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}""",
+    )
+    listed = [
+        *({"template": str(template), "dest": f"/etc/kinds/{name}", "restart": unit, "spread": "0s", "settle": "3s"} for name, unit in RESTARTS.items()),
+        {"template": str(template), "dest": "/etc/kinds/checked", "check": KILLED_CHECK},
+        {"template": str(constant), "dest": "/etc/kinds/recycles", "restart": "kind-recycles"},
+    ]
+    env.run_playbook("site", "--limit", HOST, "-e", json.dumps({"sso_deliveries": listed}))
+    yield
+    env.ssh(HOST, "systemctl stop 'kind-*'; systemctl reset-failed 'kind-*'", check=False)
+    env.run_playbook("site", "--limit", HOST)
+    clients.wait_until_used(HOST)
+
+
+def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environment, clients: Billing) -> None:
+    job = clients.invocation(HOST, "kind-job")
+    store(env, "wrong")
+    expected = dict.fromkeys(RESTARTS, "reverted") | {"hangs": "pending", "job": "current", "checked": "failed", "recycles": "current"}
+    wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
+    running = r"systemctl is-active kind-{part,base,quits,limited} 'kind-bound\x2dunit' | sort -u"
+    wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
+    store(env, "second")
+    wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")
+    clients.wait_until_current(HOST)
+    assert (env.ssh(HOST, running), clients.invocation(HOST, "kind-job")) == ("active\n", job)
+    assert "kind-quits.service is done" not in env.ssh(HOST, "journalctl -u holdfast-deliver"), "the two names are two units"
+
+
+def test_planned_restarts_are_no_failure_but_a_failed_part_is(env: Environment, clients: Billing) -> None:
+    wait_for(lambda: int(env.ssh(HOST, "systemctl show -P NRestarts kind-recycles")) >= 2, "systemd has restarted the unit twice")
+    assert read_states(clients)["recycles"] == "current"
+    env.ssh(HOST, "systemctl kill --signal KILL kind-part")
+    wait_for(lambda: "kind-part.service crashes" in clients.status(HOST)["/etc/kinds/part"]["detail"], "the status names the part")
