@@ -167,6 +167,7 @@ def test_binary_file_is_decoded() -> None:
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\n  two", False),
         ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", False),
         ("/etc/a.yml", "day: @sso(app/db/password)\n", "2024-01-01", False),
+        ("/etc/default/app", "P=@sso(app/db/password)\n", "~root", False),
         ("/etc/a.xml", "<key>\n  @sso(app/db/password|raw)\n</key>", "one\ntwo", False),
     ],
 )

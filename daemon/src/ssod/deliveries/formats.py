@@ -9,13 +9,14 @@ from typing import Literal, NamedTuple
 
 from ssod.deliveries.escapes import Place
 
-Format = Literal["pgpass", "yaml", "properties", "nginx", ""]
+Format = Literal["pgpass", "yaml", "properties", "nginx", "shell", ""]
 
 _FORMATS: dict[Format, str] = {
     "pgpass": r"/([^/]*\.)?pgpass(\.conf)?$",
     "yaml": r"\.ya?ml$",
     "properties": r"\.properties$",
     "nginx": r"/(nginx|openresty)(/.*)?\.conf$|/nginx/(sites-\w+|snippets)/",
+    "shell": r"\.(sh|bash|env)$|^/etc/(default|sysconfig)/",
 }
 _PGPASS_PASSWORD_FIELD = 4
 # YAML 1.1 or 1.2 reads these as a number, a date, a truth value or null, or as syntax.
@@ -53,6 +54,8 @@ def _check_unescaped(file_format: Format, escape: str, place: Place, value: str)
         return Misreading("if this is a password file of PostgreSQL, the password ends at its colon. Add |pgpass, or |raw")
     if file_format == "properties" and re.search(r"\\|\A\s|[^\x00-\x7f]", value):
         return Misreading("Java may change its backslash, its first space, or a character outside of ASCII. Add |properties")
+    if file_format == "shell" and not place.quote and re.search("(^|:)~", value):
+        return Misreading("a shell may read its tilde as a home directory. Add |shell")
     if file_format == "yaml" and place.is_whole_scalar and _is_misread_by_yaml(value):
         return Misreading('YAML may not read it as this text. Write "...|json", with the double quotes')
     return None

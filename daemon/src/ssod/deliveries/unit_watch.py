@@ -225,6 +225,8 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     if unit.condition == "unknown":
         return
     group.restarts_before = unit.restarts if group.restarts_before is None else min(group.restarts_before, unit.restarts)
+    if pending.is_revert and unit.recycles:
+        group.restarts_before = unit.restarts
     crashes = unit.restarts - group.restarts_before + (unit.condition == "restarting")
     # One crash with the old files must not bring back the new ones, which are known to fail.
     has_crashed = crashes > 1 or (is_over and unit.is_down) if pending.is_revert else crashes > 0
