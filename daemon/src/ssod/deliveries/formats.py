@@ -42,12 +42,12 @@ def find_misreading(file_format: Format, escape: str, place: Place, value: str) 
         return _check_lines(file_format, escape, place, value)
     if file_format == "nginx" and escape in ("json", "raw") and "$" in value:
         return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
+    if escape in ("", "raw") and place.is_in_query and "+" in value:
+        return Misreading("a server may read its plus sign as a space. Add |url")
     return _check_unescaped(file_format, escape, place, value) if escape in ("", "raw") else None
 
 
 def _check_unescaped(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
-    if place.is_in_query and "+" in value:
-        return Misreading("a server may read its plus sign as a space. Add |url")
     if file_format == "pgpass" and place.field_number == _PGPASS_PASSWORD_FIELD and re.search(r"[\\:]", value):
         return Misreading("libpq reads its colon or backslash as syntax. Add |pgpass", is_certain="\\" not in value)
     if (file_format, escape, place.field_number) == ("", "", _PGPASS_PASSWORD_FIELD) and ":" in value:

@@ -1,5 +1,6 @@
 """Runs the programs of systemd. A value goes only through their standard input and output."""
 
+import json
 import subprocess
 import tempfile
 from collections.abc import Sequence
@@ -105,13 +106,22 @@ def read_properties(unit: str, *names: str) -> dict[str, str]:
     return read_units([unit], *names)[unit]
 
 
-def read_journal(*arguments: str) -> str:
+def _query_journal(*arguments: str) -> list[dict[str, str]]:
+    text = _run("journalctl", "--quiet", "--output=json", "_PID=1", *arguments).stdout.decode(errors="replace")
+    return [json.loads(line) for line in text.splitlines()]
+
+
+def read_journal(*arguments: str) -> list[dict[str, str]]:
     """What systemd itself has logged since the boot. Empty if that cannot be read."""
     try:
         _run("journalctl", "--sync")
-        return _run("journalctl", "--boot", "--quiet", "_PID=1", *arguments).stdout.decode(errors="replace")
-    except DeliveryError:
-        return ""
+        if entries := _query_journal("--boot", *arguments):
+            return entries
+        # In a container, the sandbox of systemd 252 shows the boot id of the host.
+        newest = [] if _query_journal("--boot", "--lines=1") else _query_journal("--lines=1")
+        return _query_journal(f"--boot={newest[0]['_BOOT_ID']}", *arguments) if newest else []
+    except (DeliveryError, ValueError):
+        return []
 
 
 def require_unit(unit: str, *, must_reload: bool) -> None:

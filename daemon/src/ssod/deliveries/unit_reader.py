@@ -2,7 +2,6 @@
 
 import functools
 import itertools
-import json
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
@@ -25,13 +24,15 @@ _STARTED, _ENDED, _FAILED = (
 Properties = Mapping[str, Mapping[str, str]]
 
 
+def _read_entries(unit: str, *matches: str) -> list[dict[str, str]]:
+    entries = systemd.read_journal("--lines=3", "--output-fields=JOB_TYPE,MESSAGE_ID,UNIT_RESULT", f"UNIT={unit}", *matches)
+    return sorted(entries, key=lambda entry: int(entry["__MONOTONIC_TIMESTAMP"]))
+
+
 @functools.lru_cache(maxsize=1024)
-def _read_entries(journal: "_Journal", *matches: str) -> list[dict[str, str]]:
-    """The last three. They stay the same until the unit changes its state."""
-    text = systemd.read_journal(
-        "--lines=3", "--output=json", "--output-fields=JOB_TYPE,MESSAGE_ID,UNIT_RESULT", f"UNIT={journal.unit}", *matches
-    )
-    return sorted(map(json.loads, text.splitlines()), key=lambda entry: int(entry["__MONOTONIC_TIMESTAMP"]))
+def _read_ends(journal: "_Journal") -> list[dict[str, str]]:
+    """They stay the same until the unit changes its state."""
+    return _read_entries(journal.unit, *(f"MESSAGE_ID={each}" for each in (_STARTED, _ENDED, _FAILED)))
 
 
 class _Journal(NamedTuple):
@@ -41,12 +42,11 @@ class _Journal(NamedTuple):
     changed_at: str
 
     def read_last_job(self) -> str:
-        entries = _read_entries(self, *(f"JOB_TYPE={each}" for each in ("start", "stop", "restart", "reload")))
+        entries = _read_entries(self.unit, *(f"JOB_TYPE={each}" for each in ("start", "stop", "restart", "reload")))
         return entries[-1]["JOB_TYPE"] if entries else ""
 
     def read_last_run(self) -> Run:
-        entries = _read_entries(self, *(f"MESSAGE_ID={each}" for each in (_STARTED, _ENDED, _FAILED)))
-        for start, end in reversed(list(itertools.pairwise(entries))):
+        for start, end in reversed(list(itertools.pairwise(_read_ends(self)))):
             if end["MESSAGE_ID"] != _STARTED:
                 seconds = (int(end["__MONOTONIC_TIMESTAMP"]) - int(start["__MONOTONIC_TIMESTAMP"])) / 1e6
                 return Run(seconds, end.get("UNIT_RESULT", "success")) if start["MESSAGE_ID"] == _STARTED else Run()

@@ -259,7 +259,7 @@ def _finish(group: Group) -> None:
 
 
 def _fail(group: Group, pending: PendingAction, reason: str, now: Now) -> None:
-    pending = replace(pending, has_failed=True)
+    pending, reason = replace(pending, has_failed=True), reason.removesuffix(".")
     if pending.can_revert and any(each.fallback for each in group.records.values()):
         # Files that it has refused before may fit the new ones, as a certificate fits its key.
         group.pending, group.failure, group.is_urgent = replace(pending, is_watching=False), reason, True
