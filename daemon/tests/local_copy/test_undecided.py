@@ -64,6 +64,18 @@ def test_plain_server_builds_on_no_older_row_and_sends_readers_to_the_others(on_
     on_site(scenario)
 
 
+def test_discarded_value_is_not_served_from_memory_when_the_database_is_lost(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = await lose_changes(site)
+        assert [await password(m1, each) for each in ("db", "made")] == ["new", "new"]
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="discard")
+        await site.catch_up()
+        await site.lose_database()
+        assert [await password(m1, each) for each in ("db", "made")] == ["old", "DatabaseUnavailable"]
+
+    on_site(scenario)
+
+
 def test_lost_right_can_be_withdrawn(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         m1 = await lose_changes(site)
