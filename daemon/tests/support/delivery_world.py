@@ -130,7 +130,7 @@ class World:
 
     def _view(self) -> UnitView:
         unit = UnitView("starting" if self.is_starting else self.condition, self.restarts, self.started_at)
-        dependents = {"bound": UnitView("running" if self.has_dependent else "stopped")}
+        dependents = {"bound": UnitView("running")} if self.has_dependent else {}
         if not self.settings.is_part:
             return unit._replace(dependents=dependents)
         target: Condition = "stopped" if self.condition == "stopped" else "running"

@@ -160,7 +160,7 @@ class ConfigReader(ServiceBase):
         except ConfigNotFound as error:
             error.is_provisional = self._may_be_outdated(application, None)
             raise
-        if cached_at is not None and cached.state is not None and self._is_overruled(row, cached.state):
+        if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
             self._cache.invalidate(Change("config", application.name, name))
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
         envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
@@ -169,11 +169,6 @@ class ConfigReader(ServiceBase):
         if envelopes is not cached.record.envelopes:
             cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
         return _ReadConfig(cached, cached_at, plaintexts)
-
-    def _is_overruled(self, row: RowId, state: RowState) -> bool:
-        """Whether a person has destroyed this state, or may have discarded it. The local copy knows what is left."""
-        decisions = self._node.rights.decisions
-        return decisions.has_destroyed(row, state) or (state.rank < decisions.discarded_before and self._copy.is_usable)
 
     def _may_be_outdated(self, application: Application, cached: _CachedConfig | None) -> bool:
         """Whether another server may serve a newer value, which the database has lost."""

@@ -169,12 +169,13 @@ class Change(NamedTuple):
 
 @dataclass
 class Group:
-    """Only `records`, `pending` and `members` outlast the service."""
+    """Only `records`, `pending`, `parts` and `dependents` outlast the service."""
 
     rules: Rules
     records: dict[str, DeliveryRecord]
     pending: PendingAction | None
-    members: Names  # the parts and dependents of the unit that worked before its last change
+    parts: Names  # those that worked before the last change
+    dependents: Names  # likewise
     offers: dict[str, Offer | str] = field(default_factory=dict)
     running: Job | None = None
     next_job: Job | None = None
@@ -203,7 +204,7 @@ class Group:
     @property
     def unit(self) -> UnitView:
         """With the parts that have worked. One that has failed for another reason must not block a change."""
-        return self.seen.with_parts(self.members)
+        return self.seen.with_parts(self.parts)
 
     @property
     def rejected(self) -> Names:
@@ -235,9 +236,8 @@ def make_group(deliveries: Sequence[Delivery], state: State) -> Group:
     unit = next((each.unit for each in actions.values()), "")
     checks = tuple(dict.fromkeys(each.check for each in deliveries if each.check))
     records = {each.name: state.deliveries.get(each.name, DeliveryRecord()) for each in deliveries}
-    return Group(
-        Rules(unit, actions, _link(deliveries), checks), records, state.pending.get(unit), frozenset(state.members.get(unit, ()))
-    )
+    parts, dependents = (frozenset(each.get(unit, ())) for each in (state.parts, state.dependents))
+    return Group(Rules(unit, actions, _link(deliveries), checks), records, state.pending.get(unit), parts, dependents)
 
 
 def _link(deliveries: Sequence[Delivery]) -> dict[str, Names]:

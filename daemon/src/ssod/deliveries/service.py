@@ -154,7 +154,8 @@ class DeliveryService:
             any(transitions.is_busy(group, now) for group in self.groups),
             [group.rules.unit for group in self.groups if now.monotonic < group.crash_loop_until],
             self._retries,
-            {group.rules.unit: sorted(group.members) for group in self.groups if group.members},
+            {group.rules.unit: sorted(group.parts) for group in self.groups if group.parts},
+            {group.rules.unit: sorted(group.dependents) for group in self.groups if group.dependents},
         )
         if self.state != self._saved:
             try:

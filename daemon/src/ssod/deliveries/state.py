@@ -81,7 +81,7 @@ class PendingAction(msgspec.Struct, frozen=True):
 
 class State(msgspec.Struct, frozen=True):
     """`is_busy`: a change may be made or taken back soon. `crash_loops` are units. `retries` counts people's requests.
-    `members` has, for each unit, the parts and dependents that worked before its last change.
+    `parts` and `dependents` have, for each unit, those that worked before its last change.
     """
 
     revision: str = ""
@@ -91,7 +91,8 @@ class State(msgspec.Struct, frozen=True):
     is_busy: bool = False
     crash_loops: list[str] = []
     retries: int = 0
-    members: dict[str, list[str]] = {}
+    parts: dict[str, list[str]] = {}
+    dependents: dict[str, list[str]] = {}
 
     def in_boot(self, boot: str) -> "State":
         """After a boot, everything that the state names has happened before each unit started."""

@@ -75,8 +75,12 @@ def note_unit(group: Group, seen: UnitView, now: Now) -> None:
 
 def choose_members(group: Group, now: Now) -> None:
     """Call this at each change."""
-    working = {name for name, each in group.seen.members.items() if each.is_up and not each.is_crashing(now.monotonic)}
-    group.members = frozenset(working if group.pending is None else group.members | working)
+
+    def choose(before: Names, views: Mapping[str, UnitView]) -> Names:
+        working = frozenset(name for name, each in views.items() if each.is_up and not each.is_crashing(now.monotonic))
+        return working if group.pending is None else before | working
+
+    group.parts, group.dependents = choose(group.parts, group.seen.parts), choose(group.dependents, group.seen.dependents)
 
 
 def can_revert(group: Group, now: Now) -> bool:
@@ -134,7 +138,7 @@ def observe(group: Group, seen: UnitView, now: Now) -> None:
     if group.failure:
         return
     if unit.condition == "running" and not has_restarted and not (group.pending and group.pending.has_failed):
-        group.members -= {name for name, each in seen.members.items() if each.condition == "stopped"}  # by a person
+        group.dependents &= {name for name, each in seen.dependents.items() if each.condition != "stopped"}  # by a person
     if group.pending is None:
         is_down = (unit.is_down or unit.condition == "ended") and not unit.recycles
         if is_down or (has_restarted and now.monotonic < group.crash_loop_until):
@@ -181,9 +185,9 @@ def _act_if_due(group: Group, pending: PendingAction, now: Now) -> None:
     elif pending.check_problem and not is_down and group.rules.checks:
         group.next_job = Check(group.rules.checks)
     elif not (is_retry and unit.condition == "restarting") and not (pending.verb == "reload" and is_young):
-        starts = (name for name, each in seen.parts.items() if each.is_down or (name in group.members and _is_down(each, pending)))
+        starts = (name for name, each in seen.parts.items() if each.is_down or (name in group.parts and _is_down(each, pending)))
         verb = None if has_files else pending.verb if seen.is_up else "restart"
-        group.next_job = Act(verb, group.members, frozenset(starts))
+        group.next_job = Act(verb, group.parts | group.dependents, frozenset(starts))
 
 
 def judge_last_checks(group: Group, result: Checked, now: Now) -> None:
@@ -221,7 +225,7 @@ def _begin_watch(group: Group, pending: PendingAction, now: Now) -> None:
 
 def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     unit, name, is_over = group.unit, group.rules.unit, now.monotonic >= group.due
-    failed = next((part for part, each in unit.parts.items() if part in group.members and each.is_down and group.seen.is_up), name)
+    failed = next((part for part, each in unit.parts.items() if part in group.parts and each.is_down and group.seen.is_up), name)
     if unit.condition == "unknown":
         return
     group.restarts_before = unit.restarts if group.restarts_before is None else min(group.restarts_before, unit.restarts)
@@ -245,11 +249,11 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
 
 
 def _find_lost_dependents(group: Group, pending: PendingAction) -> Names:
-    """systemd stops them when the unit fails, but does not start them again."""
+    """systemd stops them when the unit fails, but does not start them again. It may no longer even list them."""
     unit = group.unit
     if not pending.has_failed or unit.condition != "running" or group.dependents_started_for == unit.started_at:
         return frozenset()
-    return frozenset(name for name, each in unit.dependents.items() if name in group.members and not each.is_up)
+    return group.dependents - {name for name, each in unit.dependents.items() if each.is_up}
 
 
 def _finish(group: Group) -> None:

@@ -43,10 +43,6 @@ class UnitView(NamedTuple):
     def is_up(self) -> bool:
         return self.condition in ("running", "starting")
 
-    @property
-    def members(self) -> dict[str, "UnitView"]:
-        return {**self.dependents, **self.parts}
-
     def is_crashing(self, now: float) -> bool:
         """Between two crashes, a unit can look healthy."""
         is_young = self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS
