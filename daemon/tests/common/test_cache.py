@@ -7,13 +7,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from datetime import datetime
-from typing import Any
+from typing import Any, cast
 
 import pytest
 from simulation import FakeClock
 
 from ssod.common.cache import CACHE_BYTES_PER_KEY_NAME, CACHE_ENTRY_OVERHEAD_BYTES, Cache, CacheLimits, Key
 from ssod.common.change_feed import ChangeFeed
+from ssod.common.ports import CopyReader
 from ssod.db.changes import Change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
 
@@ -29,12 +30,13 @@ class Store:
     def __init__(self, count: int = 10, room: int = 1 << 20) -> None:
         self.clock = FakeClock()
         self.feed = ChangeFeed(lambda: "name")
-        self.lost = False
+        self.is_database_lost = False
         self.error: Exception | None = None
         self.values: dict[Key, bytes] = {KEY: b"1"}
         self.asked = 0
         self.gate: asyncio.Event | None = None
-        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, lambda: self.lost, len, CacheLimits(count, room))
+        self.last_discard = 0
+        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, cast("CopyReader", self), len, CacheLimits(count, room))
 
     def loader(self, key: Key) -> Callable[[], Awaitable[bytes]]:
         async def load() -> bytes:
@@ -196,7 +198,7 @@ async def test_cached_values_are_served_with_their_age_while_the_database_is_los
     store.clock.seconds += 60
     store.error = DatabaseUnavailable("it is away")
     assert await store.read() == (b"1", until)
-    store.lost = True
+    store.is_database_lost = True
     asked = store.asked
     assert await store.read() == (b"1", until)
     assert store.asked == asked
@@ -224,7 +226,7 @@ async def test_deleted_value_is_not_served_while_the_database_is_lost() -> None:
     del store.values[KEY]
     with pytest.raises(ConfigNotFound):
         await store.read()
-    store.lost = True
+    store.is_database_lost = True
     store.error = DatabaseUnavailable("it is away")
     with pytest.raises(DatabaseUnavailable):
         await store.read()

@@ -66,12 +66,22 @@ def test_plain_server_builds_on_no_older_row_and_sends_readers_to_the_others(on_
 
 def test_discarded_value_is_not_served_from_memory_when_the_database_is_lost(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
-        m1 = await lose_changes(site)
+        m1 = site["m1"]
+        await write(m1, "db", {"password": "old"})
+        snapshot = site.snapshot()
+        for name in ("db", "made"):
+            await write(m1, name, {"password": "new"})
+        await m1.unit_credentials.put_grant(ADMIN, UnitCredential("app.service", "pw", "store", "db", "password"), dry_run=False)
+        await site.catch_up()
+        assert await unit_password(m1) == "new"
+        site.replace_database(snapshot)
+        await site.catch_up()
         assert [await password(m1, each) for each in ("db", "made")] == ["new", "new"]
         await m1.repair.repair(ADMIN, dry_run=False, newer_rows="discard")
         await site.catch_up()
         await site.lose_database()
         assert [await password(m1, each) for each in ("db", "made")] == ["old", "DatabaseUnavailable"]
+        assert await unit_password(m1) == "DatabaseUnavailable"
 
     on_site(scenario)
 

@@ -123,7 +123,7 @@ class ConfigReader(ServiceBase):
             "config",
             context.feed,
             context.node.clock,
-            lambda: context.node.state.database_error is not None,
+            context.copy,
             _CachedConfig.size,
             CacheLimits(MAX_CONFIG_CACHE_ENTRIES, MAX_CONFIG_CACHE_BYTES),
         )

@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
 
 from ssod.common.change_feed import ChangeFeed
-from ssod.common.ports import Clock, NotInCopy
+from ssod.common.ports import Clock, CopyReader, NotInCopy
 from ssod.db.changes import Change
 from ssod.errors import DatabaseUnavailable, NotFound
 from ssod.schemas.applications import ChangeKind
@@ -31,9 +31,10 @@ CACHE_BYTES_PER_KEY_NAME = 50
 class _CacheEntry(Generic[V]):
     """`exact`: the value is certainly current. `as_of`: if the entry is not exact, the last time at which it was."""
 
-    __slots__ = ("as_of", "exact", "size", "value")
+    __slots__ = ("as_of", "exact", "last_discard", "size", "value")
 
-    def __init__(self, value: V, size: int, as_of: datetime, *, is_fresh: bool) -> None:
+    def __init__(self, value: V, size: int, as_of: datetime, last_discard: int, *, is_fresh: bool) -> None:
+        self.last_discard = last_discard
         self.value = value
         self.size = size
         self.as_of = as_of
@@ -53,15 +54,15 @@ class Cache(Generic[V]):
         kind: ChangeKind,
         feed: ChangeFeed,
         clock: Clock,
-        is_database_lost: Callable[[], bool],
+        copy: CopyReader,
         size: Callable[[V], int],
         limits: CacheLimits,
     ) -> None:
-        """`is_database_lost` returns whether the database is known to be lost. `size` returns the bytes of a value."""
+        """`size` returns the bytes of a value."""
         self._kind = kind
         self._feed = feed
         self._clock = clock
-        self._is_database_lost = is_database_lost
+        self._copy = copy
         self._size = size
         self._limits = limits
         self._used_bytes = 0
@@ -73,7 +74,7 @@ class Cache(Generic[V]):
     def get_fresh(self, key: Key) -> V | None:
         """The cached value if it is certainly current, otherwise None."""
         entry = self._entries.get(key)
-        if entry is None or not entry.exact or self._is_database_lost():
+        if entry is None or not entry.exact or self._copy.is_database_lost:
             return None
         self._entries.move_to_end(key)
         return entry.value
@@ -90,10 +91,12 @@ class Cache(Generic[V]):
         fresh = self.get_fresh(key)
         if fresh is not None:
             return fresh, None
+        if (entry := self._entries.get(key)) is not None and entry.last_discard < self._copy.last_discard:
+            self._drop(key)  # it must not stand in for the database
         entry = self._entries.get(key)
-        if entry is not None and self._is_database_lost():
+        if entry is not None and self._copy.is_database_lost:
             return entry.value, entry.as_of
-        if load_copy is not None and self._is_database_lost():
+        if load_copy is not None and self._copy.is_database_lost:
             with suppress(NotInCopy):
                 return await load_copy()
         loading = self._loads.get(key)
@@ -132,7 +135,7 @@ class Cache(Generic[V]):
 
     def _store(self, key: Key, value: V) -> None:
         self._drop(key)
-        self._entries[key] = _CacheEntry(value, 0, self._clock.now().utc, is_fresh=self._feed.is_connected)
+        self._entries[key] = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
         for name in key[1]:
             self._keys_by_name.setdefault((key[0], name), set()).add(key)
         self.add_entry_bytes(key, CACHE_ENTRY_OVERHEAD_BYTES + CACHE_BYTES_PER_KEY_NAME * len(key[1]) + self._size(value))

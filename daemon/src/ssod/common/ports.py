@@ -145,6 +145,10 @@ class CopyReader(Protocol):
     def is_database_lost(self) -> bool: ...
 
     @property
+    def last_discard(self) -> int:
+        """The generation in which a person last discarded lost rows. 0 if this copy cannot tell which rows are left."""
+
+    @property
     def is_kept(self) -> bool: ...
 
     @property

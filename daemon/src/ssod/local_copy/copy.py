@@ -254,6 +254,10 @@ class LocalCopy:
         self.current_at = Instant(now.monotonic - max(age, header.age), since)
         return None
 
+    @property
+    def last_discard(self) -> int:
+        return self._node.rights.decisions.discarded_before if self.is_usable else 0
+
     def follow(self, rows: Sequence[RowId]) -> None:
         if self.is_kept:
             self.pending.add_wanted(rows)

@@ -42,7 +42,7 @@ class CredentialService(ServiceBase):
             "mapping",
             context.feed,
             context.node.clock,
-            lambda: context.node.state.database_error is not None,
+            context.copy,
             lambda sealed: sum(map(len, sealed.envelopes.values())),
             CacheLimits(MAX_MAPPING_CACHE_ENTRIES, MAX_MAPPING_CACHE_BYTES),
         )

@@ -56,7 +56,7 @@ class UnitCredentialService(ServiceBase):
             "unit-credential",
             context.feed,
             context.node.clock,
-            lambda: context.node.state.database_error is not None,
+            context.copy,
             lambda _: ESTIMATED_CACHED_GRANT_BYTES,
             CacheLimits(MAX_GRANT_CACHE_ENTRIES, MAX_GRANT_CACHE_ENTRIES * 2 * ESTIMATED_CACHED_GRANT_BYTES),
         )
