@@ -99,6 +99,7 @@ class Model:
         # Contents that several versions have.
         self._copied: set[tuple[str, ...] | None] = set()
         self._has_removed_field = self._has_restored = False
+        self._removed_values: set[str] = set()
         self._expiries = 0
 
     async def begin(self) -> None:
@@ -187,6 +188,10 @@ class Model:
             builds_on
         )
         is_blocked = is_blocked or any(oracle.is_destroyed(each) for key in builds_on if (each := oracle.branch.live(key)))
+        lost_removals = self._removed_values - oracle.branch.removed if self._has_restored else set()  # each has made a version
+        is_blocked = is_blocked or any(
+            f"x{each.content[0]}" in lost_removals for key in builds_on if (each := oracle.branch.live(key)) and each.content
+        )
         if name == "s1":  # the master tells it of the losses
             newer |= {
                 state: each
@@ -316,6 +321,7 @@ class Model:
             values = {f"x{each.content[0]}" for each in oracle.branch.current.values() if each.content and each.key in NAMES}
             oracle.branch, self._has_removed_field = replace(oracle.branch, removed=oracle.branch.removed | values), True
             self._copied |= {each.content for each in oracle.branch.current.values()}
+            self._removed_values |= values
         for user in users:
             self.checks.add_user(user, owner)
         self._record(name, self._state(DEFINITION, (marker,), owner, users=frozenset(users), has_extra_field=has_extra_field))
