@@ -273,7 +273,7 @@ class Checks:
     def _check_written_back(
         self, key: str, content: Content | None, own: list[State], sure: list[State], history: set[Content]
     ) -> None:
-        oracle, stored = self.oracle, self.oracle.branch.live(key)
+        oracle, stored = self.oracle, None if key in self.oracle.branch.forged else self.oracle.branch.live(key)
         assert content is None or content in [each.content for each in own], f"{key} has {content}, which nobody had"
         if ":" in key:
             is_doubtful = any(who == key for who, _ in oracle.withdrawals + oracle.doubtful)

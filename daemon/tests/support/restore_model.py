@@ -378,6 +378,8 @@ class Model:
         if before is None or (before.content, before.users) != (found.content, found.users):
             self._record(name, replace(found, step=next(self._steps), era=oracle.era))
         self._has_removed_field = True
+        if found.has_extra_field:  # it has come back on purpose
+            oracle.branch = replace(oracle.branch, removed=frozenset())
         for key, content in (await self.checks.read_entries(name)).items():
             current = oracle.branch.live(key)
             self._copied.add(content)
