@@ -105,6 +105,7 @@ class Oracle:
     def read_database(self, name: str) -> None:
         server, branch = self.servers[name], self.branch
         server.has_valid_copy, server.applied_era = True, server.era
+        had = {state.key for state, each in server.held.items() if each.is_sure}
         server.mirror = {key: each for key, each in branch.current.items() if server.is_following(key) and key not in branch.forged}
         for state, holding in list(server.held.items()):
             current = server.mirror.get(state.key)
@@ -117,7 +118,9 @@ class Oracle:
                 if state in branch.past:
                     del server.held[state]
         for state in server.mirror.values():
-            server.held[state] = Holding(max(state.era, server.era), self.era)
+            # A copy notes only the deletion of a row that it has had.
+            is_sure = state.content is not None or state.key in had
+            server.held[state] = Holding(max(state.era, server.era), self.era, is_sure)
 
     def lose_copy(self, name: str) -> None:
         server = self.servers[name]

@@ -93,7 +93,9 @@ def find_evidence(
 def _is_recorded(state: RowState, records: Sequence[tuple[int, str]]) -> bool:
     if state.record.at:
         return any(at == state.record.at for at, _ in records)
-    return any(abs(at - state.stamp) <= _SAME_TRANSACTION and action != "delete" for at, action in records)
+    # An undelete uses the number again, so the records before the deletion are those of another state.
+    deleted_at = max((at for at, action in records if action == "delete" and at < state.stamp), default=0)
+    return any(abs(at - state.stamp) <= _SAME_TRANSACTION and action != "delete" and at > deleted_at for at, action in records)
 
 
 def _search_history(connection: SigningConnection, row: RowId, states: Sequence[RowState], found: Found) -> Found:
