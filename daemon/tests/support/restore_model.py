@@ -398,7 +398,8 @@ class Model:
             others = [each.key for each in self.oracle.servers[name].held if each.key != key]
             self.oracle.doubtful += [(each, next(self._steps)) for each in others if each.startswith(kind)]
         elif present:
-            await self._change(name, host.unit_credentials.delete_grant(ADMIN, "store", unit, "pw", dry_run=False))
+            gone = ["UnitCredentialNotFound" for who, _ in self.oracle.withdrawals if who == key]  # a repair deletes it again
+            await self._change(name, host.unit_credentials.delete_grant(ADMIN, "store", unit, "pw", dry_run=False), (), gone)
         else:
             grant = UnitCredential(unit, "pw", "store", "b", "password")
             await self._change(name, host.unit_credentials.put_grant(ADMIN, grant, dry_run=False))
