@@ -157,6 +157,9 @@ class Oracle:
         possible = [best, *newer]
         is_doubtful = any(each is not None and (self.is_destroyed(each) or each.content is None) for each in possible)
         is_doubtful |= any(not lost[each].is_sure for each in newer) or not (has_database or server.has_valid_copy)
+        # The removal of a field makes a version, which the server may have missed before the row was forged.
+        has_lost_field = best is not None and best.content is not None and f"x{best.content[0]}" in self.branch.removed
+        is_doubtful |= has_lost_field and key in self.branch.forged
         return [each for each in possible if each is None or each.content is not None] + [None] * is_doubtful
 
     def is_entitled(self, user: str, definition: State | None) -> bool:
@@ -176,4 +179,5 @@ class Oracle:
 
     def offered(self, names: Iterable[str], key: str) -> list[State]:
         """All states that these servers may have."""
-        return [state for name in names for state in self.servers[name].held if state.key == key]
+        held = (each for name in names for each in self.servers[name].held.items())
+        return [state for state, each in held if state.key == key and each.last >= self.discarded_era]
