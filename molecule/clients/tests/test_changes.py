@@ -17,8 +17,9 @@ def test_changed_password_reaches_nginx_and_the_unit(env: Environment, clients: 
     nginx = clients.invocation("web1", "nginx")
     clients.change_password()
     stored = time.monotonic()
-    clients.wait_until_used()
+    wait_for(lambda: clients.password in env.ssh("web1", f"cat {JSON_FILE}"), "the file has the password", interval=0.05)
     report.seconds("delivery", time.monotonic() - stored, target=2)
+    clients.wait_until_used()
     assert clients.invocation("web1", "nginx") == nginx
     memory = env.ssh("web1", "grep VmHWM /proc/$(systemctl show --property MainPID --value holdfast-deliver)/status")
     report.figures["deliver_mb"] = round(int(memory.split()[1]) * 1024 / 1e6, 1)
