@@ -11,6 +11,7 @@
   changed_when: false
   failed_when: false  # the next task reports it
   ignore_unreachable: true
+  ignore_errors: true  # otherwise a dead host would end the play
 
 - name: Refuse a value that would lock a host out
   holdfast.sso.refuse:

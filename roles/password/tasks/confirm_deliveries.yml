@@ -20,6 +20,7 @@
   changed_when: false
   failed_when: false  # the next task reports it
   ignore_unreachable: true
+  ignore_errors: true  # otherwise a dead host would end the play
 
 - name: Fail if a host is locked out
   holdfast.sso.refuse:
