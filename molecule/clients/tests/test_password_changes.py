@@ -155,6 +155,18 @@ def test_value_that_does_not_fit_a_delivery_never_reaches_the_target(env: Enviro
         env.run_playbook("site", "--limit", "web1")
 
 
+def test_client_that_is_off_causes_only_warnings(env: Environment, clients: Billing, target: Target) -> None:
+    before = target.stored()
+    env.power("off", "web1")
+    try:
+        text = env.run_playbook("change_password", *target.arguments()).text
+    finally:
+        env.power("on", "web1")
+    assert "web1 cannot say whether the new value" in text and "web1 was not seen to get the new value" in text
+    assert target.stored()["current"] != before["current"] and target.working() == ["current"]
+    clients.wait_until_used("web1")
+
+
 def test_no_login_fails_in_three_changes_of_two_accounts(env: Environment, clients: Billing, target: Target, report: Report) -> None:
     def logins() -> list[list[str]]:
         return [line.split() for line in env.ssh("web1", "cat /run/orders.log", check=False).splitlines()]
