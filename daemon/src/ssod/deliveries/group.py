@@ -40,7 +40,7 @@ class Rules(NamedTuple):
     checks: tuple[Command, ...]
 
     @property
-    def settle(self) -> float:
+    def watch_seconds(self) -> float:
         return max(each.settle for each in self.actions.values())
 
     @property

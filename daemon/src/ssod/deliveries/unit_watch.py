@@ -45,7 +45,7 @@ def resume(group: Group, now: Now) -> None:
     if (pending := group.pending) is None:
         return
     wait = 0.0 if pending.is_revert else max(pending.spread * now.chance, QUIET_SECONDS)
-    _set_pending(group, pending, now, now.monotonic + (group.rules.settle if pending.is_watching else wait))
+    _set_pending(group, pending, now, now.monotonic + (group.rules.watch_seconds if pending.is_watching else wait))
     group.latest = group.due
 
 
@@ -219,7 +219,10 @@ def finish_action(group: Group, result: Acted, now: Now) -> None:
 def _begin_watch(group: Group, pending: PendingAction, now: Now) -> None:
     group.restarts_before = group.unit.restarts
     _set_pending(
-        group, replace(pending, is_watching=True, is_second_try=False, check_problem=""), now, now.monotonic + group.rules.settle
+        group,
+        replace(pending, is_watching=True, is_second_try=False, check_problem=""),
+        now,
+        now.monotonic + group.rules.watch_seconds,
     )
 
 
@@ -242,8 +245,8 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
         group.say(f"{name} runs again, so the units that have stopped with it are started: {', '.join(sorted(lost))}")
         group.next_job, group.dependents_started_for = Act(None, starts=lost), unit.started_at
     elif unit.condition in ("starting", "stopping"):
-        group.due = now.monotonic + group.rules.settle  # only systemd limits a start
-    elif is_over and not (crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.settle):
+        group.due = now.monotonic + group.rules.watch_seconds  # only systemd limits a start
+    elif is_over and not (crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.watch_seconds):
         group.unit_retry = group.unit_retry if pending.is_revert else Backoff()
         _finish(group)
 
