@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import struct
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
@@ -11,6 +12,7 @@ import pytest
 
 from ssod.deliveries import old_files
 from ssod.deliveries.errors import DeliveryError
+from ssod.deliveries.files import Permissions, PresentFile
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.writer import FileWriter
 
@@ -84,6 +86,23 @@ def test_error_before_the_rename_leaves_only_the_old_file(tmp_path: Path) -> Non
     with pytest.raises(DeliveryError, match="No space left"):
         FileWriter(Delivery("name", (), str(tmp_path / "file"), owner=str(os.getuid())), "").write(b"new", fill_disk)
     assert [path.read_bytes() for path in tmp_path.iterdir()] == [b"old"]
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_old_content_comes_back_on_a_full_disk_but_not_into_a_file_with_other_readers(tmp_path: Path) -> None:
+    subprocess.run(["/bin/mount", "-t", "tmpfs", "-o", "size=8k", "full", tmp_path], check=True)
+    try:
+        write(file := tmp_path / "file", b"wrong and longer")
+        (tmp_path / "log").write_bytes(bytes(4096))
+        writer = FileWriter(Delivery("name", (), str(file)), "")
+        with pytest.raises(DeliveryError, match="No space left"):
+            writer.restore(PresentFile(b"old", Permissions(4711, 0, 0o600), {}))
+        assert file.read_bytes() == b"wrong and longer"
+        writer.restore(PresentFile(b"old", Permissions(0, 0, 0o600), {}))
+        assert (file.read_bytes(), sorted(os.listdir(tmp_path))) == (b"old", ["file", "log"])
+    finally:
+        subprocess.run(["/bin/umount", tmp_path], check=True)
 
 
 def test_missing_directory_and_unknown_owner_are_named(tmp_path: Path) -> None:

@@ -67,6 +67,21 @@ def test_planned_restart_is_no_crash(limit: str, run: Run, is_crashing: bool) ->
     assert judge(f"ActiveState=active NRestarts=5 RuntimeMaxUSec={limit}", Journal(last_run=run)).is_crashing(1) == is_crashing
 
 
+@pytest.mark.parametrize(
+    ("shown", "run", "expected"),
+    [
+        ("ActiveState=inactive TriggeredBy=a.socket", Run(1, "success", 7), ("ended", 7)),
+        ("ActiveState=active TriggeredBy=a.socket", Run(1, "success", 7), ("running", 7)),
+        ("ActiveState=inactive TriggeredBy=a.socket", Run(30, "success", 7), ("stopped", 0)),
+        ("ActiveState=inactive TriggeredBy=a.socket Type=oneshot", Run(1, "success", 7), ("stopped", 0)),
+        ("ActiveState=inactive TriggeredBy=a.timer", Run(1, "success", 7), ("stopped", 0)),
+    ],
+)
+def test_service_with_a_socket_is_idle_only_after_a_long_run(shown: str, run: Run, expected: tuple[str, float]) -> None:
+    view = judge(shown, Journal("start", run))
+    assert (view.condition, view.quit_at) == expected
+
+
 def test_only_the_chosen_parts_count() -> None:
     target = UnitView("running", parts={"a": UnitView("running", 2), "b": UnitView("failed", 5), "c": UnitView("stopped")})
     assert (target.with_parts({"a", "c"})[:2], target.with_parts({"a", "b"})[:2]) == (("running", 2), ("failed", 7))

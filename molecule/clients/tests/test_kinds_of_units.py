@@ -1,4 +1,4 @@
-"""A wrong and a right value for units that are not one simple service: a target, an alias, a job, and units with dependents or limits."""
+"""A wrong and a right value for units that are not one simple service: a target, an alias, a job, and units with dependents, limits or sockets."""
 
 from __future__ import annotations
 
@@ -26,13 +26,21 @@ UNITS = {
     r"kind-bound\x2dunit.service": "[Unit]\nBindsTo=kind-base.service\nAfter=kind-base.service\n[Service]\nExecStart=sleep infinity\n",
     "kind-quits.service": service("quits", "systemd-notify --ready; exit 0"),
     "kind-limited.service": service("limited", "systemd-notify --ready; exit 143", "[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1"),
+    "kind-socket.socket": "[Socket]\nListenStream=/run/kinds/socket.sock\n",
+    "kind-socket.service": service("socket", "systemd-notify --ready; exit 0"),
+    # A client waits at the sockets of these two, so systemd starts them again and again. The second one reaches its start limit.
+    "kind-awaited.socket": "[Socket]\nListenStream=/run/kinds/awaited.sock\n",
+    "kind-awaited.service": service("awaited", "systemd-notify --ready; sleep 1; exit 0", "[Unit]\nStartLimitIntervalSec=0"),
+    "kind-flooded.socket": "[Socket]\nListenStream=/run/kinds/flooded.sock\n",
+    "kind-flooded.service": service("flooded", "exit 1", "[Unit]\nStartLimitBurst=2"),
     "kind-hangs.service": service("hangs", "sleep infinity", "TimeoutStartSec=infinity"),
     "kind-job.service": "[Service]\nType=oneshot\nExecStart=sleep infinity\n",
     "kind-recycles.service": "[Service]\nExecStart=sleep infinity\nRuntimeMaxSec=16\nRestart=always\n",
 }
 # Each file, and the unit that its delivery names.
-RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits"} | {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job")}
-READERS = ("part", "base", "quits", "limited", "hangs")
+RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits"}
+RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded")}
+READERS = ("part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 
 
@@ -58,7 +66,9 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
     env.ssh(
         HOST,
         f"""cd /etc/kinds; echo first | tee {" ".join(RESTARTS)} checked recycles; chmod 600 *
-        ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}""",
+        ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}
+        systemctl start kind-{{awaited,flooded}}.socket
+        for name in awaited flooded; do python3 -c "import socket; socket.socket(socket.AF_UNIX).connect('/run/kinds/$name.sock')"; done""",
     )
     listed = [
         *({"template": str(template), "dest": f"/etc/kinds/{name}", "restart": unit, "spread": "0s", "settle": "3s"} for name, unit in RESTARTS.items()),
@@ -77,7 +87,7 @@ def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environmen
     store(env, "wrong")
     expected = dict.fromkeys(RESTARTS, "reverted") | {"hangs": "pending", "job": "current", "checked": "failed", "recycles": "current"}
     wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
-    running = r"systemctl is-active kind-{part,base,quits,limited} 'kind-bound\x2dunit' | sort -u"
+    running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket} 'kind-bound\x2dunit' | sort -u"
     wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
     store(env, "second")
     wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")

@@ -7,3 +7,7 @@ class DeliveryError(Exception):
 
 class SandboxOutdated(Exception):
     """A directory was created, or became writable, after the service had started. Only the next start can write to it."""
+
+
+class DiskFull(DeliveryError):
+    """The disk of a `dest` has no room for another file."""

@@ -124,6 +124,21 @@ class Destination:
             stream.flush()
             os.fsync(stream.fileno())
 
+    def overwrite(self, file: PresentFile) -> bool:
+        """Write into the blocks of the present file. False if other people could read that one. This is not atomic."""
+        descriptor = os.open(self._name, os.O_WRONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC, dir_fd=self._directory)
+        with os.fdopen(descriptor, "wb") as stream:
+            status = os.fstat(descriptor)
+            if not stat.S_ISREG(status.st_mode) or status.st_nlink != 1 or file.is_link:
+                return False
+            if (status.st_uid, status.st_gid, read_mode(status.st_mode, read_attributes(descriptor))) != file.permissions:
+                return False
+            os.posix_fallocate(descriptor, 0, len(file.content) or 1)
+            stream.write(file.content)
+            stream.truncate()
+            os.fsync(descriptor)
+        return True
+
     def commit(self) -> None:
         os.rename(self._staged, self._name, src_dir_fd=self._directory, dst_dir_fd=self._directory)
 

@@ -1,6 +1,7 @@
 """Carries out the jobs of the state machine. Each runs in a thread of its own, and two jobs never have the same delivery."""
 
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial
 
 from ssod.deliveries import old_files, systemd
@@ -25,7 +26,7 @@ from ssod.deliveries.group import (
     Result,
 )
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.unit_reader import read_unit
+from ssod.deliveries.unit_reader import list_failed_sockets, read_unit
 from ssod.deliveries.units import UnitView
 from ssod.deliveries.writer import FileWriter
 
@@ -45,6 +46,11 @@ def _read_unit(unit: str) -> UnitView:
 def _act(job: Act, unit: str) -> None:
     if limited := sorted(job.starts | ({unit, *job.members} if job.verb == "restart" else set())):
         systemd.reset_start_limits(limited)
+    if job.verb == "restart" and (sockets := list_failed_sockets(unit)):
+        systemd.reset_start_limits(sockets)
+        for socket in sockets:
+            with suppress(DeliveryError):  # systemd refuses this while the service runs
+                systemd.refresh_unit("restart", socket)
     if job.verb is not None:
         systemd.refresh_unit(job.verb, unit)
     if job.starts:

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.units import PROPERTIES, Run, UnitView, judge_unit
+from ssod.deliveries.units import PROPERTIES, Run, UnitView, judge_unit, list_sockets
 
 _PARTS, _DEPENDENTS = ("ConsistsOf", "PropagatesReloadTo"), ("RequiredBy", "BoundBy")
 _PROPERTIES = ("Id", "StateChangeTimestampMonotonic", *_PARTS, *_DEPENDENTS, *PROPERTIES)
-# The MESSAGE_ID of a unit's start, of its end without an error, and of its failure (systemd's catalog).
-_STARTED, _ENDED, _FAILED = (
+# The MESSAGE_ID of a unit's start, of a request to stop it, of its end without an error, and of its failure (systemd's catalog).
+_STARTED, _STOPPING, _ENDED, _FAILED = (
     "39f53479d3a045ac8e11786248231fbf",
+    "de5b426a63be47a7b6ac3eaac82e2f6f",
     "7ad2d189f7e94e70a38c781354912448",
     "d9b373ed55a64feb8242e02dbe79a49c",
 )
@@ -32,7 +33,7 @@ def _read_entries(unit: str, *matches: str) -> list[dict[str, str]]:
 @functools.lru_cache(maxsize=1024)
 def _read_ends(journal: "_Journal") -> list[dict[str, str]]:
     """They stay the same until the unit changes its state."""
-    return _read_entries(journal.unit, *(f"MESSAGE_ID={each}" for each in (_STARTED, _ENDED, _FAILED)))
+    return _read_entries(journal.unit, *(f"MESSAGE_ID={each}" for each in (_STARTED, _STOPPING, _ENDED, _FAILED)))
 
 
 class _Journal(NamedTuple):
@@ -47,9 +48,9 @@ class _Journal(NamedTuple):
 
     def read_last_run(self) -> Run:
         for start, end in reversed(list(itertools.pairwise(_read_ends(self)))):
-            if end["MESSAGE_ID"] != _STARTED:
-                seconds = (int(end["__MONOTONIC_TIMESTAMP"]) - int(start["__MONOTONIC_TIMESTAMP"])) / 1e6
-                return Run(seconds, end.get("UNIT_RESULT", "success")) if start["MESSAGE_ID"] == _STARTED else Run()
+            if end["MESSAGE_ID"] in (_ENDED, _FAILED):
+                began, ended = (int(each["__MONOTONIC_TIMESTAMP"]) / 1e6 for each in (start, end))
+                return Run(ended - began, end.get("UNIT_RESULT", "success"), began) if start["MESSAGE_ID"] == _STARTED else Run()
         return Run()
 
 
@@ -88,6 +89,13 @@ def _follow(shown: Properties, first: Iterable[str], ties: Iterable[str]) -> set
     while more := _list_ties(shown, found, ties) - found:
         found |= more
     return found
+
+
+def list_failed_sockets(unit: str) -> list[str]:
+    """A socket fails when its service reaches the start limit. Raises DeliveryError."""
+    sockets = list_sockets(systemd.read_properties(unit, "TriggeredBy"))
+    shown = systemd.read_units(sockets, "ActiveState") if sockets else {}
+    return [name for name, each in shown.items() if each.get("ActiveState") == "failed"]
 
 
 def merge_aliases(plan: Plan) -> Plan:

@@ -237,9 +237,10 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     crashes = unit.restarts - group.restarts_before + (unit.condition == "restarting")
     # One crash with the old files must not bring back the new ones, which are known to fail.
     has_crashed = crashes > 1 or (is_over and unit.is_down) if pending.is_revert else crashes > 0
+    has_ended = unit.condition == "ended" or (pending.replaced_at is not None and unit.quit_at > pending.replaced_at)
     if has_crashed or unit.condition == "failed":
         _fail(group, pending, f"{failed} has failed", now)
-    elif unit.condition == "ended" and (pending.can_revert or pending.is_revert):
+    elif has_ended and (pending.can_revert or pending.is_revert):
         _fail(group, pending, f"{name} has ended", now)
     elif lost := _find_lost_dependents(group, pending):
         group.say(f"{name} runs again, so the units that have stopped with it are started: {', '.join(sorted(lost))}")

@@ -23,6 +23,7 @@ _WORST_FIRST: tuple[Condition, ...] = ("failed", "restarting", "ended", "startin
 class UnitView(NamedTuple):
     """`restarts` counts those by systemd. With `recycles`, the last one was planned. `started_at` is by the monotonic clock.
     `problem` says why the condition is unknown.
+    `quit_at` is the start of the last run, if a service with a socket has ended it early.
 
     `parts` are restarted or reloaded with the unit, such as the services of a target. `dependents` stop if the unit fails.
     """
@@ -32,6 +33,7 @@ class UnitView(NamedTuple):
     started_at: float = 0.0
     problem: str = ""
     recycles: bool = False
+    quit_at: float = 0.0
     parts: Mapping[str, "UnitView"] = MappingProxyType({})
     dependents: Mapping[str, "UnitView"] = MappingProxyType({})
 
@@ -57,15 +59,21 @@ class UnitView(NamedTuple):
             condition=next((each for each in _WORST_FIRST if each in conditions), self.condition),
             restarts=sum(each.restarts for each in (self, *parts)),
             started_at=max(each.started_at for each in (self, *parts)),
+            quit_at=max(each.quit_at for each in (self, *parts)),
             recycles=all(each.recycles for each in (self, *parts) if each.restarts or not each.is_up),
         )
 
 
 class Run(NamedTuple):
-    """`result` is that of systemd, such as `success` or `timeout`."""
+    """`result` is that of systemd, such as `success` or `timeout`. `started_at` is by the monotonic clock."""
 
     seconds: float = 0.0
     result: str = ""
+    started_at: float = 0.0
+
+    @property
+    def has_quit_early(self) -> bool:
+        return self.result == "success" and self.seconds < STABLE_SECONDS
 
 
 class Journal(Protocol):
@@ -73,7 +81,7 @@ class Journal(Protocol):
         """Its type, or an empty text."""
 
     def read_last_run(self) -> Run:
-        """The last one that has ended."""
+        """The last one that has ended. It is empty if a stop or a restart has ended it."""
 
 
 def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
@@ -82,7 +90,16 @@ def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
     is_restarted = properties.get("SubState", "").startswith("auto-restart") or (restarts and condition in ("running", "starting"))
     run = journal.read_last_run() if is_restarted else Run()
     is_planned = run.result == "success" or (run.result == "timeout" and properties.get("RuntimeMaxUSec") != "infinity")
-    return UnitView(condition, restarts, started_at / 1e6, recycles=is_planned and run.seconds >= STABLE_SECONDS)
+    view = UnitView(condition, restarts, started_at / 1e6, recycles=is_planned and run.seconds >= STABLE_SECONDS)
+    # A service with a socket may end when it is idle. A waiting client starts it again at once, and systemd does not count that.
+    if list_sockets(properties) and properties.get("Type") != "oneshot" and (run := journal.read_last_run()).has_quit_early:
+        has_ended = properties.get("ActiveState") == "inactive" and condition == "stopped"
+        return view._replace(condition="ended" if has_ended else condition, quit_at=run.started_at)
+    return view
+
+
+def list_sockets(properties: Mapping[str, str]) -> list[str]:
+    return [name for name in properties.get("TriggeredBy", "").split() if name.endswith(".socket")]
 
 
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:

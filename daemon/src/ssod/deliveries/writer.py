@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from ssod.deliveries import systemd
-from ssod.deliveries.errors import DeliveryError, SandboxOutdated
+from ssod.deliveries.errors import DeliveryError, DiskFull, SandboxOutdated
 from ssod.deliveries.files import Destination, PresentFile, open_destination, resolve_permissions
 from ssod.deliveries.plan import Delivery
 
@@ -38,7 +38,8 @@ class FileWriter:
             if is_made_at_start or is_blocked:
                 raise SandboxOutdated(dest) from None
             next_step = ". Next: create its directory, or run site.yml" if error.errno == errno.ENOENT else ""
-            raise DeliveryError(f"{dest} cannot be written: {error.strerror}{next_step}") from None
+            kind = DiskFull if error.errno in (errno.ENOSPC, errno.EDQUOT) else DeliveryError
+            raise kind(f"{dest} cannot be written: {error.strerror}{next_step}") from None
 
     def prepare(self, content: bytes) -> tuple[PresentFile | None, bool]:
         """Validates the content. Returns the present file, and whether its content differs. If not, corrects its permissions."""
@@ -100,11 +101,21 @@ class FileWriter:
                     destination.remove()
                 present = destination.read()
             if stored is not None and (present is None or present._replace(attributes={}) != stored):
-                self._stage_stored(stored)
-                self.commit()
+                self._put_back(stored)
         finally:
             self.discard()
         self.sync()
+
+    def _put_back(self, stored: PresentFile) -> None:
+        try:
+            self._stage_stored(stored)
+        except DiskFull:
+            # The unit is down until its old content is back. After a kill, the state file makes the service repeat this.
+            with self._destination() as destination:
+                if not destination.overwrite(stored):
+                    raise
+        else:
+            self.commit()
 
     def _open(self, stored: bytes) -> bytes | None:
         return systemd.decrypt_credential(self._delivery.credential, stored) if self._delivery.credential else stored
