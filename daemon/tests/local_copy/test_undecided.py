@@ -99,6 +99,28 @@ def test_lost_right_can_be_withdrawn(on_site: OnSite) -> None:
     on_site(scenario)
 
 
+def test_instance_whose_grant_is_lost_does_not_get_the_value_of_its_template(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        for unit, name in (("app@.service", "shared"), ("app@b.service", "own")):
+            await write(site["m1"], name, {"password": name})
+            await site.catch_up()
+            snapshot = site.snapshot()
+            await site["m1"].unit_credentials.put_grant(ADMIN, UnitCredential(unit, "pw", "store", name, "password"), dry_run=False)
+        await site.catch_up()
+        await site.lose_database()
+        site.restore_database(snapshot)
+        await site.bring_database_back()
+        assert [await unit_password(site["m2"], f"app@{each}.service") for each in "ab"] == ["shared", "RowNotTrusted"]
+        await site.cut_power("m2")
+        assert [await unit_password(site["m2"], f"app@{each}.service") for each in "ab"] == ["shared", "DatabaseUnavailable"]
+        await site.bring_database_back()
+        await site.start("m1")
+        await restore(site)
+        assert await unit_password(site["m2"], "app@b.service") == "own"
+
+    on_site(scenario)
+
+
 def test_work_on_the_history_waits_because_that_lacks_the_lost_versions(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         m1 = await lose_changes(site)

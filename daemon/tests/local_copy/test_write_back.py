@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from history_fixtures import FIELDS, OWNER, caller, define, write
@@ -120,6 +121,28 @@ def test_newer_application_waits_for_a_decision_although_the_repair_repeats_a_wi
     on_site(scenario)
 
 
+def test_server_that_was_off_during_a_restore_keeps_its_newer_value_and_reports_it(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await write(site["m1"], "db", {"password": "old"})
+        snapshot = site.snapshot()
+        await write(site["m1"], "db", {"password": "new"})
+        await site.catch_up()
+        for name in ("m1", "m2", "s1"):
+            site.stop(name)
+        site.replace_database(snapshot)
+        for name in ("m1", "s1"):
+            site.copy_path(name).unlink()
+            await site.start(name)
+        assert await repair(site, "restore") == NewerRows(silent_servers=["m2"])
+        await site.start("m2")
+        await site.catch_up()
+        assert site["m2"].copy.counts.newer == 1
+        assert (await repair(site, "restore")).rows == ["configuration store/db"]
+        assert [await password(host) for host in site.running.values()] == ["new"] * 3
+
+    on_site(scenario)
+
+
 def test_only_the_master_restores_or_discards(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         snapshot = site.snapshot()
@@ -183,5 +206,34 @@ def test_nothing_crosses_between_applications_with_the_same_name(on_site: OnSite
         assert (len(found.rows), found.skipped) == (2, [])
         assert [await password(site["m1"], name, bob) for name in ("first", "second")] == ["ConfigNotFound", "of bob"]
         assert site.sql("SELECT name FROM old_version WHERE kind = 'config'") == [("first",)]
+
+    on_site(scenario)
+
+
+def test_lost_application_does_not_displace_a_later_namesake_although_a_clock_was_ahead(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        bob, carl, clock = caller("user:bob"), caller("user:carl"), site.world.clock
+        start_time, clock.start_time = clock.start_time, datetime.now(UTC) + timedelta(hours=2)
+        await site["m1"].applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        clock.start_time = start_time
+        await site.catch_up()
+        snapshot = site.snapshot()
+        for users in (("user:eve",), ("user:eve", "user:bob")):
+            await define(site["m1"], "store", users=users)
+        await write(site["m1"], "db", {"password": "of bob"})
+        await site.catch_up()
+        for name in ("m1", "m2", "s1"):
+            site.stop(name)
+        site.replace_database(snapshot)
+        for name in ("m1", "s1"):
+            site.copy_path(name).unlink()
+            await site.start(name)
+        await define(site["m1"], "store", users=("user:carl",))
+        await write(site["m1"], "db", {"password": "of carl"})
+        await site.start("m2")
+        await site.catch_up()
+        assert [await password(site["m2"], call=each) for each in (bob, carl)] == ["Forbidden", "of carl"]
+        await site.cut_power("m2")
+        assert [await password(site["m2"], call=each) for each in (bob, carl)] == ["Forbidden", "of carl"]
 
     on_site(scenario)

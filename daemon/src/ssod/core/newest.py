@@ -158,6 +158,15 @@ def find_newer(known: Known, generation: int, identity: int | None = None) -> Ro
     return None if newest is known.mirror else newest
 
 
+def find_name_holder(row: RowId, known: Known, decisions: Decisions) -> int | None:
+    """The identity of the database's application, unless it was deleted. No lost namesake displaces it, even with a later time."""
+    mirror = known.mirror
+    if row.table != "application" or mirror is None or mirror.row is None or decisions.has_withdrawn(row_right(row), mirror.stamp):
+        return None
+    newest = choose(known, decisions.generation, mirror.identity)
+    return mirror.identity if newest is not None and newest.row is not None else None
+
+
 def _of_identity(states: Iterable[RowState], identity: int | None) -> list[RowState]:
     return [each for each in states if identity is None or each.identity == identity]
 

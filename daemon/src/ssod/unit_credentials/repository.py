@@ -83,16 +83,20 @@ class UnitCredentialRepository(Repository):
                 raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
 
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
-        """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
+        """The grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound, RowNotTrusted."""
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
         with self._database.read_only_connection() as connection:
             rows = connection.execute(select(t.unit_credential).where(condition))
             # Compare the names again: the database could answer with another grant, which has a valid signature.
             grants = {grant.unit: grant for grant in valid_grants(connection, rows) if grant.credential == credential}
-        for unit in units:
-            if unit in grants:
-                return grants[unit]
-        raise _grant_not_found_error(units[0], credential)
+            if (found := next((unit for unit in units if unit in grants), None)) is None:
+                raise _grant_not_found_error(units[0], credential)
+            # An instance whose own grant is lost must not get the value of its template.
+            missing = {RowId(UNIT_GRANTS.name, (unit, credential)): None for unit in units[: units.index(found)]}
+            for row, lost in connection.signer.recall(connection, UNIT_GRANTS, missing).items() if missing else ():
+                if lost.row is not None and connection.signer.is_served(lost):
+                    raise newer_row_error(row)
+        return grants[found]
 
     def list_grants(self, application: str, **only: str) -> list[UnitCredential]:
         """`only` has values of other columns."""

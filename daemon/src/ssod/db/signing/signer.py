@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
 from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
-from ssod.core.newest import Known, Record, RowState, SignedRow, choose, find_newer
+from ssod.core.newest import Known, Record, RowState, SignedRow, choose, find_name_holder, find_newer
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
     Cause,
@@ -132,15 +132,15 @@ class RowSigner:
             return {}
         stamps = {row: self.read_stamp(table, each) for row, each in stored.items()}
         found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
-        newer = {row: state for row, known in found.items() if (state := self._find_newer(table, known)) is not None}
+        newer = {row: state for row, known in found.items() if (state := self._find_newer(table, row, known)) is not None}
         for row in stamps.keys() - newer.keys() if table.name == "config" else ():
             if (rank := self.state.find_unknown_loss(row.key[0])) > stamps[row]:  # another server may have a newer one
                 newer[row] = RowState(rank, 0, None, Record(), None)
         self._newer |= newer
         return newer
 
-    def _find_newer(self, table: SignedTable, known: Known) -> RowState | None:
-        identity = known.owner if table.values is not None else None
+    def _find_newer(self, table: SignedTable, row: RowId, known: Known) -> RowState | None:
+        identity = known.owner if table.values is not None else find_name_holder(row, known, self.decisions)
         served = choose(known, self.decisions.generation, identity)
         return find_newer(known, self.decisions.generation, identity) if served is known.mirror or served is None else served
 
