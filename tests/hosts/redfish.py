@@ -27,9 +27,7 @@ def serve(directory: Path) -> None:
     environment = Environment(directory.name)
     if environment.number is None:
         raise UsageError(f"there is no environment in {directory}")
-    access = bmc.fence_parameters(directory, str(network.network_of(environment.number)[1]), "")
-    credentials = f"{access['username']}:{access['password']}".encode()
-    with _Server(directory, str(access["address"]), f"Basic {base64.b64encode(credentials).decode()}") as server:
+    with _Server(directory, str(network.network_of(environment.number)[1])) as server:
         server.serve_forever()
 
 
@@ -38,14 +36,20 @@ class _Server(socketserver.ThreadingMixIn, socketserver.TCPServer):
     daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self, directory: Path, address: str, authorization: str) -> None:
+    def __init__(self, directory: Path, address: str) -> None:
         super().__init__((address, bmc.PORT), _Handler)
         self.directory = directory
-        self.authorization = authorization
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*bmc.certificate(directory))
         # Do the handshake with the first read, in the connection's own thread, so that a slow client does not block the others.
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+
+    @property
+    def authorization(self) -> str:
+        """A test may change the password in its file."""
+        access = bmc.fence_parameters(self.directory, "", "")
+        credentials = f"{access['username']}:{access['password']}".encode()
+        return f"Basic {base64.b64encode(credentials).decode()}"
 
 
 class _Handler(BaseHTTPRequestHandler):

@@ -16,6 +16,7 @@ from support.members import (
     assert_stay_out,
     assert_takes_over,
     assert_undisturbed,
+    change_fence_password,
     edit_inventory,
     removal,
     replace_dead_master,
@@ -115,6 +116,9 @@ def test_cluster_without_most_members_is_refused_and_then_rebuilt(env: Environme
         assert refusal.changes == []
     assert f"sso_lost_members={','.join(lost)}" in env.run_failing_playbook("rebuild_cluster", "-e", f"sso_lost_members={lost[0]}").text
     before, began = node_list(env, last), time.time()
+    assert f"could still power off {last}" in env.run_failing_playbook("rebuild_cluster", "-e", f"sso_lost_members={','.join(lost)}").text
+    env.run_playbook("rebuild_cluster", "--check", "-e", f"sso_lost_members={','.join(lost)} sso_server_is_gone=true")
+    change_fence_password(cluster)
     assert f"with the data of {last}" in env.run_playbook("rebuild_cluster", "--check", "-e", json.dumps({"sso_lost_members": lost})).text
     assert node_list(env, last) == before
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 import subprocess
 import time
 from collections.abc import Iterator, Sequence
@@ -34,6 +35,14 @@ def edit_inventory(cluster: Cluster, members: Sequence[str], *, plain: Sequence[
     inventory["children"] = {name: {"hosts": dict.fromkeys(hosts)} for name, hosts in groups.items()}
     cluster.edited_inventory.write_text(json.dumps({"all": inventory}), encoding="utf-8")
     cluster.use_edited_inventory()
+
+
+def change_fence_password(cluster: Cluster) -> None:
+    """At the management controller, and in the inventory. All test hosts share it."""
+    password = cluster.env.state / "redfish/password"
+    old, new = password.read_text(encoding="utf-8"), secrets.token_hex(12)
+    for path in (password, cluster.env.state / "inventory.yml", cluster.edited_inventory):
+        path.write_text(path.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
 
 
 def removal(host: str, *, is_gone: bool = False) -> list[str]:

@@ -8,10 +8,13 @@
 
 from __future__ import annotations
 
+import base64
 import dataclasses
 import typing as t
+from xml.etree import ElementTree
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, link_address
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
     REPLACE_RUNBOOK,
     Fields,
@@ -20,6 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey impor
     read_hosts,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_status_input
 
 
 @dataclasses.dataclass(frozen=True)
@@ -53,6 +57,34 @@ def list_running_members(*, members: t.Sequence[str], hostvars: HostVars) -> lis
     """The hosts whose ssod ran as a member's when the run began. Their status is in the variable `__sso_info`."""
     servers = {name: hostvars[name].get("__sso_info", {}).get("server", {}) for name in members}
     return [name for name, server in servers.items() if server.get("managed_by") == "cluster" and server.get("may_become_master")]
+
+
+def list_old_fence_requests(*, lost: t.Sequence[str], members: t.Sequence[str], hostvars: HostVars) -> list[dict[str, str]]:
+    """How to ask each survivor's fence device as a lost member would. `__sso_old_cib` has the survivor's cib.xml, from the module slurp.
+
+    Only one `asker` tries, because a device may lock an account after a few wrong passwords. A host often cannot reach its own device.
+    """
+    requests = []
+    for name in members:
+        content = hostvars[name].get("__sso_old_cib", {}).get("content")
+        cib = ElementTree.fromstring(base64.b64decode(content) if content else "<cib/>")
+        device = cib.find(f".//primitive[@id='sso-fence-{name}']")
+        if device is not None and any(node.get("uname") in lost for node in cib.iterfind("configuration/nodes/node")):
+            parameters = {each.attrib["name"]: each.get("value", "") for each in device.iterfind("instance_attributes/nvpair")}
+            others_have_agent = any(fence_device(hostvars[each])[0] == device.attrib["type"] for each in members)
+            asker = next((each for each in members if each != name and others_have_agent), name)
+            requests.append({"member": name, "asker": asker, "agent": device.attrib["type"], "input": fence_status_input(parameters, name)})
+    return requests
+
+
+def old_fence_errors(*, lost: t.Sequence[str], results: t.Sequence[Fields]) -> list[str]:
+    """`results` are those of the agents, for `list_old_fence_requests`."""
+    return [
+        f"{', '.join(lost)} could still power off {each['item']['member']}, if they are only cut off or boot again: change the password of its"
+        " fence device, there and in sso_fence_parameters. If those machines can never run again, add -e sso_server_is_gone=true instead"
+        for each in results
+        if each["rc"] in (0, IS_OFF)
+    ]
 
 
 def _survivor_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Iterator[str]:

@@ -434,7 +434,9 @@ argument_specs:
           - If you keep the secret, somebody with a copy of that server's disk or memory could decrypt every value.
         type: str
       sso_server_is_gone:
-        description: Whether to remove a server that does not answer, without deleting its keys.
+        description:
+          - Whether to remove a server that does not answer, without deleting its keys.
+          - For C(rebuild_cluster.yml), it says that the lost members can never run again, so their fence password may stay valid.
         type: bool
         default: false
   remove:

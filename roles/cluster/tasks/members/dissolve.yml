@@ -33,6 +33,10 @@
   ansible.builtin.import_tasks: fence_devices.yml
   when: _sso_absent_programs | length == 0
 
+- name: Refuse while the lost members could fence a survivor
+  ansible.builtin.import_tasks: members/old_fencing.yml
+  when: _sso_absent_programs | length == 0 and not sso_server_is_gone | default(false) | bool
+
 - name: Give up the old cluster
   when: inventory_hostname in _sso_rebuild.survivors and not ansible_check_mode
   block:

@@ -6,13 +6,20 @@
 
 from __future__ import annotations
 
+import base64
 import itertools
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import parse_nodes, with_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.plan import Inventory, plan_members, plan_removal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.rebuild import Rebuild, list_running_members, plan_rebuild
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.rebuild import (
+    Rebuild,
+    list_old_fence_requests,
+    list_running_members,
+    old_fence_errors,
+    plan_rebuild,
+)
 
 Fields = dict[str, t.Any]
 Hosts = dict[str, Fields]
@@ -175,3 +182,15 @@ def test_no_inventory_leaves_a_quorum_to_the_hosts_that_are_off(nodes: str) -> N
             assert len(present) > len(before - present) and len(present) > len(after - present)
             before, present, accepted = after, present | ({step["member"]} & after), accepted + 1
     assert accepted > 0
+
+
+@pytest.mark.parametrize(("node", "agent", "askers"), [("b", "fence_old", ["d"]), ("b", "fence_new", ["a"]), ("d", "fence_old", [])])
+def test_one_host_tries_the_fence_password_of_a_cluster_with_the_lost_members(node: str, agent: str, askers: list[str]) -> None:
+    device = '<primitive id="sso-fence-a" type="fence_old"><instance_attributes><nvpair name="password" value="p&amp;"/></instance_attributes></primitive>'
+    cib = f'<cib><configuration><nodes><node uname="{node}"/></nodes><resources>{device}</resources></configuration></cib>'
+    hostvars: Hosts = {name: {"sso_fence_agent": agent} for name in "ade"}
+    hostvars["a"]["__sso_old_cib"] = {"content": base64.b64encode(cib.encode()).decode()}
+    requests = list_old_fence_requests(lost=["b", "c"], members=list("ade"), hostvars=hostvars)
+    assert [each["asker"] for each in requests if "password=p&\n" in each["input"]] == askers
+    refused = [code for code in (0, 1, 2, 124) if old_fence_errors(lost=["b"], results=[{"item": each, "rc": code} for each in requests])]
+    assert refused == ([0, 2] if askers else [])
