@@ -153,7 +153,9 @@ def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initi
     env.run_playbook("promote_master", "-e", "sso_new_master=m2")
     env.wait_until_healthy()
     assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == initial.later_key_ids[-1]
-    assert passwords(env) == {"from before"}
+    assert passwords(env) == {"from after"}
+    env.ssh("m2", "ssoctl database repair --newer-rows discard")
+    wait_for(lambda: passwords(env) == {"from before"}, "all servers have heard of the decision")
     assert sum(rotation(env)["values"].values()) == initial.values
 
 
