@@ -53,9 +53,23 @@ options:
     description:
       - Who may encrypt, decrypt, read its configurations and look up their own credentials. Give the whole list, each as
         C(group:UNIX-GROUP), C(user:UNIX-USER) or C(certificate:NAME).
-      - This is the only option that the application's own administrators may change.
+      - This is the only option that the application's own administrators may change, besides O(add_users) and O(remove_users).
+      - If several runs or teams share the application, use those instead.
     type: list
     elements: str
+  add_users:
+    description:
+      - Add these principals to the users, and leave the others. Many tasks can do that at once.
+      - A user may read all configurations of the application. A C(*) is no pattern.
+    type: list
+    elements: str
+    version_added: 0.4.0
+  remove_users:
+    description:
+      - Remove these principals from the users, and leave the others.
+    type: list
+    elements: str
+    version_added: 0.4.0
   fields:
     description:
       - The fields that its configurations or credentials may have, in this order. Give the whole list.
@@ -186,6 +200,12 @@ EXAMPLES = r"""
       days: 7
   become: true
 
+- name: The hosts of the group web may read it too
+  holdfast.sso.application:
+    name: payroll
+    add_users: "{{ groups['web'] | default([]) | map('regex_replace', '^', 'certificate:') }}"
+  become: true
+
 - name: The application and its data are deleted
   holdfast.sso.application:
     name: legacy
@@ -254,11 +274,13 @@ plan:
       elements: str
 """
 
+import random
+import time
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals, warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
 
 SPEC: dict[str, t.Any] = {
@@ -268,6 +290,8 @@ SPEC: dict[str, t.Any] = {
     "enabled": {"type": "bool"},
     "administrators": {"type": "list", "elements": "str"},
     "users": {"type": "list", "elements": "str"},
+    "add_users": {"type": "list", "elements": "str"},
+    "remove_users": {"type": "list", "elements": "str"},
     "fields": {
         "type": "list",
         "elements": "dict",
@@ -295,6 +319,8 @@ SPEC: dict[str, t.Any] = {
 # Always send these fields, because the daemon resets them if a request lacks them. Other missing fields keep their value.
 APPLICATION_BODY_DEFAULTS: Fields = {"description": "", "contact": "", "administrators": [], "users": [], "fields": []}
 OPTIONAL_APPLICATION_FIELDS = ("enabled", "type")
+# Each conflict means that another task has made its change.
+MAX_CONFLICTS = 500
 
 
 def absent_application_view(name: str) -> Fields:
@@ -307,6 +333,9 @@ def application_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[st
     somebody else has changed the application in the meantime.
     """
     body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in APPLICATION_BODY_DEFAULTS.items()}
+    if params["add_users"] or params["remove_users"]:
+        body["users"] = exclude_principals(body["users"], params["remove_users"] or ())
+        body["users"] += dict.fromkeys(exclude_principals(params["add_users"] or (), body["users"]))
     body.update({name: params[name] for name in OPTIONAL_APPLICATION_FIELDS if params[name] is not None})
     for option in ("flags", "history"):
         given = {name: value for name, value in (params[option] or {}).items() if value is not None}
@@ -355,15 +384,42 @@ def find_application(api: SsodClient, name: str) -> Fields:
     return absent_application_view(name) if response is None else application_view(response)
 
 
+def changes_some_users(params: t.Mapping[str, t.Any]) -> bool:
+    return params["state"] == "present" and (params["add_users"] is not None or params["remove_users"] is not None)
+
+
+def require_sound_user_options(before: Fields, params: t.Mapping[str, t.Any]) -> None:
+    added, has_definition = params["add_users"] or [], any(params[name] is not None for name in ("fields", "enabled", "type"))
+    if added != exclude_principals(added, params["remove_users"] or ()):
+        raise SsodError("invalid-value", "a principal is in add_users and in remove_users", "remove it from one of them")
+    if before["state"] == "absent" and changes_some_users(params) and not has_definition:
+        raise SsodError("application-not-found", f"there is no application {before['name']}", "check the name, or give its fields to create it")
+
+
+def change_application(module: SsoModule) -> None:
+    before = find_application(module.api, module.params["name"])
+    require_sound_user_options(before, module.params)
+    change = ApplicationChange(module.api, before, module.params)
+    plan = change.plan()
+    after = module.apply_plan(plan, change.apply)
+    warn_about_unknown_principals(module, [*(after.get("administrators") or ()), *(after.get("users") or ())])
+    lost = exclude_principals(before.get("users", ()), after.get("users", ())) if module.params["users"] is not None else []
+    if hosts := [each for each in lost if each.startswith("certificate:")]:
+        module.warn(f"users is the whole list, so these lose {before['name']}: {', '.join(hosts)}. To keep the other users, write add_users")
+    module.exit_with_diff(plan, before, after, plan=change.summary)
+
+
 def main() -> None:
-    module = SsoModule(SPEC, returns="application")
+    module = SsoModule(SPEC, returns="application", mutually_exclusive=[("users", "add_users"), ("users", "remove_users")])
     with module.reporting_errors():
-        before = find_application(module.api, module.params["name"])
-        change = ApplicationChange(module.api, before, module.params)
-        plan = change.plan()
-        after = module.apply_plan(plan, change.apply)
-        warn_about_unknown_principals(module, [*(after.get("administrators") or ()), *(after.get("users") or ())])
-        module.exit_with_diff(plan, before, after, plan=change.summary)
+        for _attempt in range(MAX_CONFLICTS if changes_some_users(module.params) else 0):
+            try:
+                change_application(module)
+            except SsodRefusal as refusal:
+                if refusal.problem != "version-conflict":
+                    raise
+                time.sleep(random.uniform(0, 0.1))  # noqa: S311  it only spreads the attempts
+        change_application(module)
 
 
 if __name__ == "__main__":

@@ -80,7 +80,7 @@ def _read_value(name: str, hosts: t.Mapping[str, t.Mapping[str, t.Any]]) -> tupl
     if len(first_host_by_value) > 1:
         return "", (
             f"{name} differs between the hosts {', '.join(first_host_by_value.values())}. Next: import each group on its own, with"
-            " -e sso_source_hosts=GROUP -e sso_config=GROUP"
+            " -e sso_source_hosts=GROUP -e sso_application=APPLICATION-GROUP. A user of an application can read all its configurations"
         )
     return next(iter(first_host_by_value)), ""
 

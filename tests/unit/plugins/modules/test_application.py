@@ -171,3 +171,18 @@ def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
         del info["version"]
         assert not rig.run("application", **info).changed
     assert rig.run("application_info", name="none")["applications"] == []
+
+
+@pytest.mark.usefixtures("payroll")
+def test_added_and_removed_users_leave_the_others(rig: Rig, ssod: FakeSsod) -> None:
+    _predicted, result = rig.assert_idempotent("application", name="payroll", add_users=["certificate:Web1", "certificate:web*"])
+    assert result["application"]["users"] == ["group:payroll", "certificate:Web1", "certificate:web*"]
+    assert "a * is no pattern, so this grants no access: certificate:web*" in str(result["warnings"])
+    ssod.calls.clear()
+    _predicted, result = rig.assert_idempotent("application", name="payroll", remove_users=["certificate:web1", "user:absent"])
+    assert result["application"]["users"] == ["group:payroll", "certificate:web*"]
+    assert "these lose payroll: certificate:web*" in str(rig.run("application", name="payroll", users=["group:payroll"])["warnings"])
+
+
+def test_users_are_not_added_to_a_misspelt_application(rig: Rig) -> None:
+    assert "there is no application payrol" in rig.run("application", name="payrol", add_users=["certificate:web1"])["msg"]

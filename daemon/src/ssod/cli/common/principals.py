@@ -3,9 +3,11 @@ exist on other hosts.
 """
 
 import grp
+import os
 import pwd
 import time
 from collections.abc import Callable, Collection, Iterable
+from contextlib import suppress
 
 from ssod.cli.common.output import abbreviate_list, warn
 from ssod.core.access import normalize_principal
@@ -20,6 +22,17 @@ def exclude_principals(principals: Iterable[str], others: Iterable[str]) -> list
     """The principals that are not among the others. The names of certificates are compared without regard to case."""
     known = set(map(normalize_principal, others))
     return [each for each in principals if normalize_principal(each) not in known]
+
+
+def list_groups(principal: str) -> list[str]:
+    """The groups of a Unix user, as principals. Empty for another principal, and if this host does not know the user."""
+    kind, _, name = principal.partition(":")
+    groups = []
+    with suppress(KeyError, ValueError):
+        for number in os.getgrouplist(name, pwd.getpwnam(name).pw_gid) if kind == "user" else ():
+            with suppress(KeyError):
+                groups.append(f"group:{grp.getgrgid(number).gr_name}")
+    return groups
 
 
 def warn_of_unknown_principals(principals: Iterable[str]) -> None:
@@ -48,7 +61,9 @@ class UnknownPrincipalCollector:
 
 
 def _print_unknown_principals(unknown: list[str]) -> None:
-    if unknown:
+    if patterns := [each for each in unknown if "*" in each]:
+        warn(f"a * is no pattern, so this gives nobody access: {abbreviate_list(patterns, MAX_PRINCIPALS_IN_WARNING)}")
+    if unknown := [each for each in unknown if "*" not in each]:
         names = abbreviate_list(unknown, MAX_PRINCIPALS_IN_WARNING)
         warn(f"this host does not know {names}: this gives nobody access here; check with `getent group` or `getent passwd`")
 
@@ -71,4 +86,4 @@ def _principal_exists(principal: str) -> bool:
         return False
     except ValueError:  # the name has a zero byte, which ssod refuses
         return True
-    return True
+    return "*" not in name
