@@ -68,3 +68,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/added
+
+- name: Name the clients that this run has not updated
+  ansible.builtin.import_playbook: guard/clients.yml

@@ -66,3 +66,6 @@
         name: holdfast.sso.recovery
         tasks_from: report_rebuild
       when: not ansible_check_mode
+
+- name: Name the clients that this run has not updated
+  ansible.builtin.import_playbook: guard/clients.yml

@@ -57,3 +57,19 @@
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: disconnect
+
+- name: List what the client may read, and has read
+  hosts: sso_servers
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *fast
+  tasks:
+    - name: List what the client may read, and has read
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: exposure
+        rolespec_validate: false
+      vars:
+        _sso_client_principal: "certificate:{{ sso_removed_client }}"

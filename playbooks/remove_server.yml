@@ -68,3 +68,6 @@
 - name: Rotate the master secret, because the removed server had it
   ansible.builtin.import_playbook: rotate_secret.yml
   when: sso_rotate | bool
+
+- name: Name the clients that this run has not updated
+  ansible.builtin.import_playbook: guard/clients.yml

@@ -64,7 +64,7 @@
   ansible.builtin.import_playbook: site.yml
   when: not ansible_check_mode and not _sso_restore.silent_members
   vars:
-    _sso_leaves_clients_out: true  # they catch up by themselves, and a failed delivery must not stop a restore
+    _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
 
 - name: Test every server, and report
   hosts: sso_servers
@@ -78,3 +78,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.recovery
         tasks_from: "restore/{{ 'report' if ansible_check_mode else 'finish' }}"
+
+- name: Name the clients that this run has not updated
+  ansible.builtin.import_playbook: guard/clients.yml

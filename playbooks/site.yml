@@ -198,6 +198,16 @@
         name: holdfast.sso.server
         tasks_from: state/report_unreachable
 
+    - name: Name the clients that --limit has kept from a new server
+      ansible.builtin.debug:
+        msg: "{{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=_sso_left_out, check_mode=ansible_check_mode) }}"
+      vars:
+        _sso_left_out: "{{ groups['sso_clients'] | default([]) | reject('in', query('ansible.builtin.inventory_hostnames', ansible_limit)) }}"
+      run_once: true
+      when:
+        - ansible_limit is defined and _sso_left_out is truthy
+        - true in ansible_play_hosts | map('extract', hostvars, '_sso_is_unconfigured') | select('defined')
+
 - name: Check that every member of the cluster could take over
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
   become: true

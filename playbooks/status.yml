@@ -32,7 +32,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: status
-      when: "'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy"
 
 - name: With sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/strict.yml

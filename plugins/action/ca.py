@@ -14,7 +14,11 @@ import pathlib
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
+    certificate_expiry,
+    certificate_key_hash,
+    load_certificates,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
@@ -22,6 +26,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
 
 
 class ActionModule(ControlNodeAction):
@@ -81,10 +86,11 @@ class ActionModule(ControlNodeAction):
         current = next(iter(load_certificates(before["server.pem"].content)), None)
         is_due = ca.certificate_needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
-        is_due = is_due and not keeps_certificate
+        is_due, old_keys = is_due and not keeps_certificate, []
         if is_due and request and not self._task.check_mode:
             issued = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
             _refuse_revoked_key(files, stem, issued, current, f"{directory}/server.key on {options['host']}")
+            old_keys = _old_key_warnings(stem, issued, options["host"], now) if options["for_client"] else []
             _record_issued(files, stem, issued)
             current = issued
         certificate = ca.certificate_to_pem(current) if current else ""
@@ -92,7 +98,7 @@ class ActionModule(ControlNodeAction):
         is_complete = not (is_due or install)
         if not is_complete and not request:
             return {"complete": False}
-        warnings = [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem)) if each]
+        warnings = [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem), *old_keys) if each]
         return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": warnings} if warnings else {})}
 
     def _revoke(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
@@ -122,6 +128,20 @@ def _issued_directory(stem: str) -> pathlib.Path:
 def _record_issued(files: ControlNodeFiles, stem: str, certificate: t.Any) -> None:
     path = _issued_directory(stem) / f"{certificate_key_hash(certificate)}-{certificate.serial_number:x}.pem"
     files.write_public(str(path), ca.certificate_to_pem(certificate).encode())
+
+
+def _old_key_warnings(stem: str, new: t.Any, host: str, now: datetime.datetime) -> list[str]:
+    """A rebuilt host has a new key. Its rights go by its name, so the old machine has them too."""
+    directory, key = _issued_directory(stem), certificate_key_hash(new)
+    if any(directory.glob(f"{key}-*.pem")):
+        return []
+    own = {path: each for path, each in read_issued(directory.parent).items() if ca.is_client_only(each) and ca.has_dns_name(each, host)}
+    paths = {certificate_key_hash(each): path for path, each in own.items() if certificate_expiry(each) > now}
+    return [
+        f"{host} has a new key. The certificate of its old machine still works, unless you have revoked it. To revoke only that one, run"
+        f" `ssoctl servers revoke --yes -` on an SSO server, with the file {path} as its input"
+        for path in paths.values()
+    ]
 
 
 def _lost_copy_warning(stem: str) -> str:

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import difflib
 import pathlib
 import typing as t
 
@@ -22,6 +21,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     misspelled_name_errors,
     number_variable_yaml_errors,
     text_variable_yaml_errors,
+    variable_typo_warnings,
 )
 
 ROLES_DIR = pathlib.Path(__file__).resolve().parents[2] / "roles"
@@ -114,15 +114,6 @@ def unknown_dict_key_errors(name: str, value: t.Any, known: t.Collection[str]) -
         except TypeError:
             continue  # the role's specification refuses it
     return errors
-
-
-def variable_typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
-    """A warning for each variable whose name is close to one of ours. This is not an error, because people may have variables of their own."""
-    warnings = []
-    for name in variables:
-        nearest = difflib.get_close_matches(name, known, 1, 0.9) if name.startswith("sso_") and name not in known else []
-        warnings += [f"no role uses the variable {name}: did you mean {each}?" for each in nearest]
-    return warnings
 
 
 def variables_with_default() -> set[str]:

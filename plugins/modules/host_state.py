@@ -81,6 +81,11 @@ options:
     type: list
     elements: dict
     default: []
+  may_be_down:
+    description: Whether a host that does not answer is a normal result. The task then returns only C(reachable=false) and a message.
+    type: bool
+    default: false
+    version_added: 0.4.0
   known:
     description: An earlier result. If it is given, the task returns it, and does not connect to the host.
     type: dict
@@ -135,6 +140,7 @@ SPEC: dict[str, t.Any] = {
     "ports": {"type": "dict"},
     "connect": {"type": "list", "elements": "dict", "default": []},
     "known": {"type": "dict"},
+    "may_be_down": {"type": "bool", "default": False},
 }
 
 

@@ -112,6 +112,15 @@ def misspelled_name_errors(given: t.Iterable[t.Any], known: t.Collection[str], p
     return errors
 
 
+def variable_typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
+    """A warning for each variable whose name is close to one of ours. This is not an error, because people may have variables of their own."""
+    warnings = []
+    for name in variables:
+        nearest = difflib.get_close_matches(name, known, 1, 0.84) if name.startswith("sso_") and name not in known else []
+        warnings += [f"no role uses the variable {name}: did you mean {each}?" for each in nearest]
+    return warnings
+
+
 def _flatten_with_labels(name: str, value: t.Any) -> t.Iterator[tuple[str, t.Any]]:
     """Each single value, with its name for the message, such as `sso_auditors[0]`."""
     if isinstance(value, dict):

@@ -16,6 +16,7 @@ import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CREDENTIALS_DIRECTORY
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OPENS_A_FILE = re.compile(
@@ -52,7 +53,7 @@ def test_no_other_setting_lets_systemd_open_a_file() -> None:
 
 
 def test_delivered_credentials_are_below_etc() -> None:
-    assert evaluate("client", "[_sso_client_credentials]") == ["/etc/ssoctl/credentials"]
+    assert CREDENTIALS_DIRECTORY.startswith("/etc/")
 
 
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:

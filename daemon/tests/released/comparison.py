@@ -19,7 +19,12 @@ RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/README.m
 WITHDRAWN: dict[str, str] = {
     f"{place}: sso_certificate_days defaults to 397: is gone": "an environment in which nobody ran a playbook stopped on day 397"
     for place in ("role pki", "role pki ca", "role pki control_node", "role pki main", "role pki program")
-} | dict.fromkeys(
+}
+WITHDRAWN |= dict.fromkeys(
+    (f"role client{entry}: sso_deliveries defaults to []: is gone" for entry in ("", " main", " remove")),
+    "a misspelt variable removed the credentials of a host",
+)
+WITHDRAWN |= dict.fromkeys(
     (
         "POST /v1/master/repair: body.newer_rows defaults to 'keep': is gone",
         "ssoctl database repair: --newer-rows defaults to keep: is gone",

@@ -8,10 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-import jinja2
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import render_file
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import RUNTIME_DIRECTORY, Deliveries, plan_deliveries
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import list_servers
 from host_paths import set_up_client
 from servers import Server
 from waiting import wait_for
@@ -32,14 +31,7 @@ DELIVERIES = [
 
 
 def render_configuration(server: str) -> str:
-    environment = jinja2.Environment(trim_blocks=True)  # noqa: S701  this is TOML
-    environment.filters |= {"to_json": json.dumps, "holdfast.sso._decide": lambda _name, **given: list_servers(**given)}
-    return environment.from_string((ROLE / "templates/client.toml.j2").read_text()).render(
-        _sso_client_tls="<directory>",
-        inventory_hostname="billing",
-        groups={"sso_servers": [server]},
-        hostvars={server: {"sso_address": "<address>"}},
-    )
+    return render_file("client.toml.j2", tls="<directory>", servers=[{"name": server, "address": "<address>"}])
 
 
 def render_plan(scratch: Path) -> str:

@@ -64,5 +64,5 @@ def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env:
 def test_removed_client_can_be_added_again(env: Environment, clients: Billing) -> None:
     for host in ("web1", "web2"):
         env.ssh(host, "rm -r /etc/ssoctl/tls")
-    env.run_playbook("site", "--limit", "web")
+    assert "web1 has a new key. The certificate of its old machine still works" in env.run_playbook("site", "--limit", "web").text
     clients.wait_until_used()

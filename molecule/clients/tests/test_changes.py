@@ -85,5 +85,6 @@ def test_server_gets_deliveries_as_the_same_principal_and_loses_them_again(env: 
         env.run_playbook("site", "--limit", "m2")
     assert env.ssh("m2", "systemctl start job && cat /run/job-password && rm /run/job-password") == clients.password
     assert "payroll" in env.ssh("m2", "ssoctl application list")  # root still uses the socket
-    env.run_playbook("site", "--limit", "m2")
+    assert "m2 job.service:password current" in env.run_playbook("status").text
+    env.run_playbook("site", "--limit", "m2", "-e", '{"sso_deliveries": []}')
     assert env.ssh("m2", "find /etc/ssoctl/credentials /etc/systemd/system -type f -name 'holdfast-*' -o -name password") == ""

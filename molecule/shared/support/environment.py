@@ -190,7 +190,7 @@ class Environment(Hosts):
             raise HostError(f"{playbook} failed:\n{run.output[-6000:]}")
         return run
 
-    def run_failing_playbook(self, playbook: str, *arguments: str) -> Run:
+    def run_failing_playbook(self, playbook: str | Path, *arguments: str) -> Run:
         """Run a playbook that must fail."""
         run = self.run_playbook(playbook, *arguments, check=False)
         if run.code == 0:

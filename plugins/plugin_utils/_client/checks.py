@@ -12,9 +12,11 @@ import dataclasses
 import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.filter.full_path import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import MIN_SYSTEMD, HostPlatform, platform_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import HostPlatform, platform_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,9 +48,29 @@ def check_client(client: Client) -> dict[str, t.Any]:
     deliveries, errors = read_deliveries(client.deliveries, client.template_directories)
     if client.name not in client.groups.get("sso_servers", ()):
         errors += _host_errors(client)
-    if any(each["credential"] for each in deliveries) and 0 < client.platform.get("systemd", 0) < MIN_SYSTEMD:
-        errors.append(f"{client.name} has systemd {client.platform['systemd']}, and a credential needs {MIN_SYSTEMD}: deliver a file instead")
     return {"errors": errors, "deliveries": deliveries}
+
+
+def has_build(*, host: t.Mapping[str, t.Any], wheelhouses: t.Mapping[str, t.Mapping[str, str]]) -> bool:
+    """Whether the installation of ssoctl has no work. `host` is from the module host_state."""
+    wheels = wheelhouses[platform_name(host["platform"])]
+    return host["current"] == wheels["directory"] and host["builds"].get(host["current"]) == wheels["sha256"] and len(host["builds"]) <= 2
+
+
+def find_directories(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], own: t.Mapping[str, str]) -> dict[str, str]:
+    """The `control` and `pki` directories of the environment. `own` has the host's variables, with those of the play, or empty texts.
+
+    A client may come from a second inventory, and then has another `inventory_dir`. So what an inventory says counts as a server sees it.
+    """
+    of_host, of_server = hostvars[name], hostvars[servers[0] if servers else name]
+
+    def choose(variable: str, own_default: str) -> str:
+        is_set_by_play = full_path(own[variable]) not in ("", full_path(of_host.get(variable) or own_default))
+        return str(own[variable] if is_set_by_play else of_server.get(variable) or of_host.get(variable) or "")
+
+    default = f"~/.config/holdfast/{own['sso_environment'] or of_server.get('sso_environment') or 'default'}"
+    control = choose("sso_control_dir", default) or default
+    return {"control": full_path(control), "pki": full_path(choose("sso_pki_dir", f"{own['sso_control_dir']}/pki") or f"{control}/pki")}
 
 
 def _host_errors(client: Client) -> list[str]:

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads the variable sso_deliveries. `ssoctl deliver check` checks the placeholders later, on the host."""
+"""Reads the entries of sso_deliveries and of the module delivery. `ssoctl deliver check` checks the placeholders later, on the host."""
 
 from __future__ import annotations
 
@@ -52,8 +52,8 @@ class Delivery(t.TypedDict):
     check: list[str]
 
 
-def read_deliveries(given: t.Sequence[object], template_directories: t.Sequence[str]) -> tuple[list[Delivery], list[str]]:
-    """The deliveries that are valid, and the errors of the others."""
+def read_deliveries(given: t.Sequence[object], template_directories: t.Sequence[str], source: str = "sso_deliveries") -> tuple[list[Delivery], list[str]]:
+    """The deliveries that are valid, and the errors of the others. `source` names the list in an error, and is empty for a single entry."""
     deliveries: dict[str, Delivery] = {}
     errors = []
     for number, each in enumerate(given, 1):
@@ -62,8 +62,21 @@ def read_deliveries(given: t.Sequence[object], template_directories: t.Sequence[
             if deliveries.setdefault(delivery["name"], delivery) is not delivery:
                 raise DeliveryError(f"an earlier delivery also writes {delivery['name']}: remove one of them")
         except DeliveryError as error:
-            errors.append(f"sso_deliveries, entry {number}: {error}")
+            errors.append(f"{source}, entry {number}: {error}" if source else str(error))
     return list(deliveries.values()), errors
+
+
+def read_name(given: object) -> str:
+    """The name of a delivery, for which a part of its keys is enough. Raises DeliveryError."""
+    if not isinstance(given, dict) or not (given.get("dest") or (given.get("credential") and given.get("unit"))):
+        raise DeliveryError("write dest, or credential and unit")
+    if errors := misspelled_name_errors(given, (*FILE_KEYS, *CREDENTIAL_KEYS, *ACTION_KEYS, "check"), ""):
+        raise DeliveryError("; ".join(errors))
+    return _normalize_dest(str(given["dest"])) if given.get("dest") else f"{_read_unit('unit', str(given['unit']))}:{given['credential']}"
+
+
+def _normalize_dest(dest: str) -> str:
+    return "/" + os.path.normpath(dest).lstrip("/")
 
 
 def _read_delivery(given: object, template_directories: t.Sequence[str]) -> Delivery:
@@ -90,7 +103,7 @@ def _read_delivery(given: object, template_directories: t.Sequence[str]) -> Deli
 
 
 def _read_file(delivery: Delivery, given: t.Mapping[str, str], template_directories: t.Sequence[str]) -> Delivery:
-    dest, mode = "/" + os.path.normpath(given["dest"]).lstrip("/"), given.get("mode", delivery["mode"])
+    dest, mode = _normalize_dest(given["dest"]), given.get("mode", delivery["mode"])
     if not re.fullmatch(r'/[^"\\\x00-\x1f]*[^"\\/\x00-\x1f]', given["dest"]) or os.path.dirname(dest) == "/":
         raise DeliveryError(f"dest is {given['dest']}: write the full path of a file in a directory, without a quote or a backslash")
     if dest.startswith(UNWRITABLE_DIRECTORIES):

@@ -4,18 +4,17 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides which certificates the removal of a client revokes."""
+"""Decides which certificates the removal of a client revokes, and collects the logs that show what it has read."""
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
-import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import parse_host_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import load_first, read_issued
 
 
 @dataclasses.dataclass(frozen=True)
@@ -33,8 +32,8 @@ class Removal:
 def plan_removal(removal: Removal) -> dict[str, t.Any]:
     """The `errors`, `all_keys` of the client, and a certificate for each key that is still `to_revoke`."""
     # The copies on the control node also cover a host that is gone, or that lies.
-    copies = [each for path in sorted(pathlib.Path(removal.pki_dir, "issued").glob("*.pem")) for each in _load_first(path.read_bytes())]
-    on_host = [each for path, file in parse_host_files(removal.found).items() if path.endswith(".pem") for each in _load_first(file.content)]
+    copies = read_issued(removal.pki_dir).values()
+    on_host = [each for path, file in parse_host_files(removal.found).items() if path.endswith(".pem") for each in load_first(file.content)]
     candidates = [*filter(ca.is_client_only, copies), *on_host]
     certificates = {certificate_key_hash(each): ca.certificate_to_pem(each) for each in candidates if ca.has_dns_name(each, removal.name)}
     return {
@@ -44,10 +43,13 @@ def plan_removal(removal: Removal) -> dict[str, t.Any]:
     }
 
 
-def _load_first(pem: bytes) -> list[t.Any]:
-    with contextlib.suppress(ValueError):
-        return load_certificates(pem)[:1]
-    return []
+def collect_logs(*, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, str]:
+    """The output of `ssoctl audit summary` on each server, or why there is none."""
+    results = {name: hostvars[name].get("__sso_client_log", {}) for name in servers}
+    return {
+        name: "its release is too old: run site.yml" if "summary" in each.get("stderr", "") else each.get("stdout") or each.get("stderr") or each.get("msg", "")
+        for name, each in results.items()
+    }
 
 
 def _find_errors(removal: Removal, has_certificate: bool) -> list[str]:

@@ -4,47 +4,24 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads the results of `ssoctl deliver status --json`, and writes the report of site.yml and status.yml."""
+"""Writes the report of site.yml and status.yml about the deliveries of all hosts."""
 
 from __future__ import annotations
 
-import contextlib
-import json
 import typing as t
 
-Result = t.Mapping[str, t.Any]  # of the module command
+from ansible.errors import AnsibleError
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import parse_status
 
-# The file is right in these states, although its unit may still use the old one.
-DELIVERED_STATES = ("current", "pending", "unit-failed")
-
-
-def _parse_status(result: Result) -> dict[str, t.Any] | None:
-    with contextlib.suppress(ValueError):
-        return dict(json.loads(result.get("stdout", "")))
-    return None
-
-
-def _failure_of(result: Result) -> str:
-    return " ".join(str(result.get("stderr") or result.get("msg", "")).split())
-
-
-def needs_restart(*, result: Result, revision: str) -> bool:
-    """A restart also makes the service compare every file at once."""
-    status = _parse_status(result)
-    return status is None or status["revision"] != revision or bool(delivery_errors(result=result))
-
-
-def delivery_errors(*, result: Result) -> list[str]:
-    status = _parse_status(result)
-    if status is None:
-        return [_failure_of(result)]
-    errors = [f"{each['name']}: {each['detail']}" for each in status["deliveries"] if each["state"] not in DELIVERED_STATES]
-    return errors if status["is_running"] else [*errors, "the service is stopped. Next: journalctl -u holdfast-deliver"]
+# The registered results that the role client leaves on a host.
+RESULTS = ("__sso_client_probe", "__sso_client_deliveries")
 
 
 def report_lines(*, hosts: t.Sequence[str], remaining: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[str]:
-    """One row for each delivery. The role has not run on a host without `__sso_client_probe`. Hosts that have failed are not `remaining`."""
-    rows = {name: _host_rows(variables, has_failed=name not in remaining) for name in hosts if "__sso_client_probe" in (variables := hostvars[name])}
+    """One row for each delivery. Hosts that have failed are not `remaining`."""
+    rows = {name: found for name in hosts if (found := _host_rows(hostvars[name], has_failed=name not in remaining))}
+    if not rows:
+        return []
     table = [("host", "delivery", "state", "version", "detail"), *((name, *row) for name in rows for row in rows[name])]
     widths = [max(len(row[column]) for row in table) for column in range(len(table[0]))]
     troubled = [name for name in rows if any(row[1].isupper() for row in rows[name])]
@@ -54,26 +31,40 @@ def report_lines(*, hosts: t.Sequence[str], remaining: t.Sequence[str], hostvars
 
 def delivery_concerns(variables: t.Mapping[str, t.Any]) -> list[str]:
     """The rows of a host that need attention, or whose state is not known."""
-    rows = _host_rows(variables, has_failed=False) if "__sso_client_probe" in variables else []
     return [
         f"{'deliveries' if name == '-' else name}: {state}" + (f" ({detail})" if detail else "")
-        for name, state, _versions, detail in rows
+        for name, state, _versions, detail in _host_rows(variables, has_failed=False)
         if state.isupper() or state == "not asked"
     ]
 
 
 def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple[str, str, str, str]]:
-    """A state that needs attention is in upper case."""
-    probe, result = variables["__sso_client_probe"], variables.get("_sso_client_status")
-    if not probe.get("reachable", True) or "timedout" in probe:
+    """A state that needs attention is in upper case. An SSO server without deliveries has no row."""
+    probe, result = (variables.get(each, {}) for each in RESULTS)
+    is_expected = "sso_servers" not in variables.get("group_names", ()) or _lists_deliveries(variables)
+    if not (probe or result) or not (is_expected or result.get("status") or (probe and has_failed)):
+        return []
+    if any(not each.get("reachable", True) or "timedout" in each for each in (probe, result)):
         return [("-", "NO ANSWER", "-", "it was left as it is. When it is back, run this again")]
     if has_failed:
         return [("-", "FAILED", "-", "see above")]
-    if result is None:
-        return [("-", "not asked" if variables.get("sso_deliveries") else "no deliveries", "-", "")]
-    status = _parse_status(result)
-    if status is None:
+    if "status" not in result:
+        return [("-", "not asked", "-", result.get("msg", ""))]
+    status = parse_status(result["status"])
+    if not result.get("is_set_up", True) or (status is None and _lists_deliveries(variables) and not result.get("changed")):
         return [("-", "NOT SET UP", "-", "run site.yml. If the client was removed, take it out of the inventory")]
+    rows = _delivery_rows(status) if status else [("-", "no deliveries", "-", "")]
+    return [*rows, ("-", "OLD SERVERS", "-", "its list of servers differs from the inventory. Next: run site.yml")] if result.get("has_old_servers") else rows
+
+
+def _lists_deliveries(variables: t.Mapping[str, t.Any]) -> bool:
+    try:
+        return variables.get("sso_deliveries") not in (None, "", [], "[]")
+    except AnsibleError:  # it needs a variable of a play
+        return True
+
+
+def _delivery_rows(status: t.Mapping[str, t.Any]) -> list[tuple[str, str, str, str]]:
     rows = [(each["name"], _format_state(each["state"]), _format_versions(each), each["detail"]) for each in status["deliveries"]]
     rows += [(each["name"], "warning", "-", each["warning"]) for each in status["deliveries"] if each.get("warning")]
     if status.get("certificate"):

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Lists the servers for the client.toml of one host."""
+"""Lists the servers for the client.toml of one host, and says which clients may have an old list."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import hashlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import abbreviate_names
 
 DEFAULT_PORT = 7443
 
@@ -20,6 +21,13 @@ def list_servers(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str
     """Each host gets its own order, so that the servers share the clients. A server asks itself first."""
     ordered = sorted(servers, key=lambda server: (server != name, hashlib.sha256(f"{name} {server}".encode()).digest()))
     return [{"name": server, "address": _address_of(server, hostvars[server])} for server in ordered]
+
+
+def describe_old_lists(*, clients: t.Sequence[str], check_mode: bool) -> str:
+    verb = "would keep" if check_mode else "keep"
+    if not clients:
+        return f"clients of another inventory, and servers with deliveries, {verb} their old list of servers. Next, if you have any: run site.yml"
+    return f"these clients {verb} their old list of servers: {abbreviate_names(clients)}. Next: run site.yml, with the inventory that has them"
 
 
 def _address_of(server: str, variables: t.Mapping[str, t.Any]) -> str:

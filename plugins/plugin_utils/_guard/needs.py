@@ -157,6 +157,7 @@ NEEDS: dict[str, list[Need]] = {
     "control_node": [_group(*CERTIFIED_GROUPS)],
     "drill": [_chosen_host("sso_drill_host", otherwise=lambda run: _group("sso_database" if run.hosts("sso_database") else "sso_servers")(run))],
     "event_listener": [_group("sso_event_listener")],
+    "exposure": [SERVER, _variable("sso_principal", "name the host or person, as in -e sso_principal=certificate:web1 or -e sso_principal=user:alice")],
     "export_store": [STORE_HOST],
     "import_original": [STORE_HOST, _variable("sso_original_files", "name the files to import, with -e sso_original_files=FILE,FILE")],
     "import_store": [STORE_HOST],

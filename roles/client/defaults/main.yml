@@ -1,5 +1,4 @@
 ---
 # scripts/reference generates the rest of this file from meta/argument_specs.yml.
-sso_deliveries: []
 sso_client_metrics_directory: /var/lib/prometheus/node-exporter
 sso_client_group: root

@@ -9,10 +9,11 @@ argument_specs:
     author: Holdfast maintainers
     options: &options
       sso_deliveries:
-        description: The files and systemd credentials that this host keeps current (docs/guide/deliveries.md).
+        description:
+          - The files and systemd credentials that this host keeps current (docs/guide/deliveries.md), besides those of M(holdfast.sso.delivery).
+          - If it is not set, its earlier entries stay. V([]) removes them.
         type: list
         elements: dict
-        default: []
         options:
           template:
             description: A Jinja template on the control node, with placeholders such as C(@sso(billing/db/password)).
@@ -74,5 +75,13 @@ argument_specs:
       <<: *options
       sso_removed_client:
         description: The inventory name of the client.
+        type: str
+        required: true
+  exposure:
+    short_description: List what a host or a person may read and has read, and which of those values are still current
+    description: Runs on the SSO servers, for C(exposure.yml).
+    options:
+      sso_principal:
+        description: The host or person, as C(certificate:NAME) or C(user:NAME). A name alone is that of a certificate.
         type: str
         required: true

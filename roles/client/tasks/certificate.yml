@@ -7,10 +7,13 @@
     owner: root
     group: root
     mode: "0755"
+  when: _sso_client_tls not in _sso_client_files
 
 - name: Give this host a certificate that is only for clients
   ansible.builtin.include_role:
     name: holdfast.sso.pki
   vars:
+    _sso_control_dir: "{{ _sso_client_directories.control }}"
+    _sso_pki_dir: "{{ _sso_client_directories.pki }}"
     sso_certificate_directory: /etc/ssoctl/tls
     sso_certificate_group: "{{ sso_client_group }}"

@@ -1,5 +1,6 @@
 ---
-- name: Check whether this host answers
+# A client that needs no change is asked three times: for its state, for its certificate, and for its deliveries.
+- name: Read the state of this host
   ansible.builtin.import_tasks: probe.yml
 
 - name: Set this host up
@@ -11,30 +12,25 @@
     - name: Install ssoctl
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: install/ssoctl
+        tasks_from: install/client
       when: not _sso_client_is_server
 
-    - name: Decide which of the next steps have work
-      ansible.builtin.set_fact:
-        _sso_client_steps: >-
-          {{ '_client.plan.client_steps' | holdfast.sso._decide(
-               is_server=_sso_client_is_server, has_deliveries=_sso_client_checked.deliveries is truthy,
-               has_service=_sso_client_unit in __sso_client.host.files, is_configured=_sso_client_config in __sso_client.host.files,
-               check_mode=ansible_check_mode, is_installed=_sso_installed_in | default('') | basename in __sso_client.host.builds) }}
+    - name: Show what a run would do
+      ansible.builtin.debug:
+        msg: >-
+          {{ inventory_hostname }} would get this version of ssoctl, a certificate, {{ _sso_client_config }} and these deliveries:
+          {{ _sso_client_checked.deliveries | map(attribute='name') | join(', ') or 'none' }}. Its rights and the placeholders cannot be checked yet
+      changed_when: true
+      when: _sso_client_is_predicting
+
+    - name: Give this host a certificate
+      ansible.builtin.import_tasks: certificate.yml
+      when: not _sso_client_is_server and not _sso_client_is_predicting
 
     - name: Connect this host to the servers, and deliver its secrets
-      vars:
-        _sso_contents:
-          - certificate  # on a client
-          - connect      # if this host is a client, or has deliveries
-          - deliver      # if it has deliveries
-          - stop         # if it has the service, and no deliveries any more
-          - predict      # in check mode, if the steps above cannot run on this host yet
-      ansible.builtin.include_tasks:
-        file: "{{ _sso_client_step }}.yml"
-        apply:
-          when: _sso_client_step in _sso_client_steps
-      # All hosts include the same list, because Ansible would run different lists in another order.
-      loop: "{{ _sso_contents | select('in', ansible_play_batch | map('extract', hostvars, '_sso_client_steps') | select('defined') | flatten) }}"
-      loop_control:
-        loop_var: _sso_client_step
+      holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
+        act: apply
+        deliveries: "{{ omit if lookup('ansible.builtin.vars', 'sso_deliveries', default=none) in [none, ''] else _sso_client_checked.deliveries }}"
+        metrics_directory: "{{ sso_client_metrics_directory }}"
+      register: __sso_client_deliveries
+      when: not _sso_client_is_predicting

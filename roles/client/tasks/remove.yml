@@ -11,7 +11,7 @@
   ansible.builtin.set_fact:
     _sso_client_removal: >-
       {{ '_client.removal.plan_removal' | holdfast.sso._decide(
-           name=sso_removed_client | default('', true), groups=groups, pki_dir=_sso_client_pki_dir, asked=_sso_summary.asked | default('', true),
+           name=sso_removed_client | default('', true), groups=groups, pki_dir=_sso_client_directories.pki, asked=_sso_summary.asked | default('', true),
            found=hostvars[sso_removed_client | default('')].__sso_client_certificate.stdout | default(''),
            revoked=hostvars[_sso_summary.asked | default('', true)].__sso_info.revocations | default([]) | map(attribute='key')) }}
   run_once: true
@@ -48,5 +48,5 @@
     msg:
       - "{{ sso_removed_client }} {{ 'would get' if ansible_check_mode else 'gets' }} nothing from now on. It keeps the files and credentials that it has."
       - "next: take it out of the inventory, and run `ssoctl application users APP --remove certificate:{{ sso_removed_client | lower }}` for each application"
-      - "if the host may be in the wrong hands: change every value that it could read"
+      - "if the host may be in the wrong hands: change the values below (docs/runbooks/exposure.md)"
   run_once: true

@@ -5,20 +5,11 @@
 
 - name: Name a client that keeps its old certificate and CA
   holdfast.sso.refuse:
-    reasons: []
+    reasons: "{{ [__sso_client_probe.msg] if _sso_client_answers else [] }}"
     warnings:
       - "the client {{ inventory_hostname }} does not answer, and keeps its certificate and its CA. When it is back, run renew_certificates.yml"
-  when: not _sso_client_answers
+  when: "'host' not in __sso_client_probe"
 
 - name: Renew the certificate
-  when: _sso_client_answers
-  block:
-    - name: Check whether this host is set up
-      ansible.builtin.stat:
-        path: "{{ _sso_client_config }}"
-        get_checksum: false
-      register: __sso_client_config
-
-    - name: Give this host a certificate
-      ansible.builtin.include_tasks: certificate.yml
-      when: __sso_client_config.stat.exists
+  ansible.builtin.include_tasks: certificate.yml
+  when: _sso_client_config in _sso_client_files

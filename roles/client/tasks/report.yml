@@ -8,3 +8,4 @@
     _sso_client_newline: "\n"
     _sso_client_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
   run_once: true
+  when: _sso_client_lines is truthy

@@ -1,10 +1,10 @@
 ---
-- name: Check whether this host answers
-  ansible.builtin.import_tasks: probe.yml
-
 - name: Read the state of the deliveries
-  ansible.builtin.import_tasks: read_status.yml
-  when: _sso_client_answers and sso_deliveries | holdfast.sso.as_list is truthy
+  holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
+    act: read
+  timeout: 60  # ssh may still have a connection to a host that has lost its power
+  ignore_errors: true  # the report names such a host
+  register: __sso_client_deliveries
 
 - name: Show the deliveries of all hosts
   ansible.builtin.import_tasks: report.yml

@@ -1,5 +1,5 @@
 ---
-_sso_client_etc: /etc/ssoctl
+# plugins/module_utils/_deliveries.py has the same paths.
 _sso_client_config: /etc/ssoctl/client.toml
 _sso_client_plan_file: /etc/ssoctl/deliveries.json
 _sso_client_state: /var/lib/ssoctl
@@ -8,15 +8,19 @@ _sso_client_metrics: "{{ sso_client_metrics_directory and sso_client_metrics_dir
 _sso_client_service: holdfast-deliver.service
 _sso_client_unit: /etc/systemd/system/holdfast-deliver.service
 _sso_client_ssoctl: /opt/ssod/current/bin/ssoctl
-# SELinux lets systemd read credentials below /etc, but not below /var.
-_sso_client_credentials: /etc/ssoctl/credentials
-_sso_client_dropin: holdfast-credentials.conf
+_sso_client_tls: /etc/ssoctl/tls
 
-# An SSO server uses the certificate of ssod. So it has one principal, and its removal revokes one key.
 _sso_client_is_server: "{{ 'sso_servers' in group_names }}"
-_sso_client_tls: "{{ '/etc/ssod/tls' if _sso_client_is_server else _sso_client_etc ~ '/tls' }}"
-_sso_client_pki_dir: >-
-  {{ sso_pki_dir | default(sso_control_dir | default('~/.config/holdfast/' ~ sso_environment | default('default')) ~ '/pki') | holdfast.sso.full_path }}
+_sso_client_principal: "{{ sso_principal if ':' in sso_principal | string else 'certificate:' ~ sso_principal }}"
+_sso_client_directories: >-
+  {{ '_client.checks.find_directories' | holdfast.sso._decide(
+       name=inventory_hostname, servers=groups['sso_servers'] | default([]), hostvars=hostvars,
+       own=dict(sso_control_dir=sso_control_dir | default(''), sso_pki_dir=sso_pki_dir | default(''), sso_environment=sso_environment | default(''))) }}
 
 # Short names for the results of tasks.
 _sso_client_answers: "{{ __sso_client_probe.reachable | default(true) and __sso_client_probe.timedout is not defined }}"
+_sso_client_files: "{{ __sso_client_probe.host.files | default({}) }}"
+# In check mode, the host may lack the ssoctl that would check its deliveries.
+_sso_client_is_predicting: >-
+  {{ ansible_check_mode
+     and (_sso_client_config not in _sso_client_files or _sso_installed_in is defined and _sso_installed_in | basename not in __sso_client_probe.host.builds) }}

@@ -62,7 +62,6 @@ def test_every_private_variable_is_defined_and_used() -> None:
     [
         ("server/tasks/main.yml", "_server.plan.server_plan"),
         ("server/tasks/install/main.yml", "_server.plan.install_plan"),
-        ("client/tasks/main.yml", "_client.plan.client_steps"),
         ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
         ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
     ],

@@ -28,6 +28,7 @@ VALUES = {
     "sso_ca_to": "trust",
     "sso_entry": "billing/main",
     "sso_lost_members": "c1,c2",
+    "sso_principal": "certificate:web1",
     "sso_removed_client": "web1",
     "sso_rotate": "no",
 }

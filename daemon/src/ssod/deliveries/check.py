@@ -5,6 +5,7 @@ It reads only the values of deliveries that are new, and pending values.
 
 import shutil
 from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
 from pathlib import PurePath
 from typing import NamedTuple
 
@@ -46,12 +47,7 @@ def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> 
             )
         except DeliveryError as error:
             errors.append(f"{delivery.name}: {error}")
-        if delivery.action and delivery.action.unit.endswith((".socket", ".timer", ".path")):
-            warnings.append(
-                f"{delivery.name}: a service that runs may not get the change. Name it instead of {delivery.action.unit}"
-            )
-        if is_in_memory(delivery.dest):
-            warnings.append(f"{delivery.name} is in memory. After a boot, it is missing until an SSO server answers")
+        warnings += (f"{delivery.name}: {each}" for each in _find_limits(delivery))
     servers = ask_servers(client, templates.values())
     errors += servers.refusals.values()
     for name, template in templates.items():
@@ -129,6 +125,20 @@ def _check_host(delivery: Delivery, restarted: set[str]) -> None:
         systemd.require_unit(delivery.action.unit, must_reload=delivery.action.unit not in restarted)
     if delivery.check and shutil.which(delivery.check[0], path=_SYSTEM_PATH) is None:
         raise DeliveryError(f"this host has no program {delivery.check[0]}. Next: install it, or correct `check`")
+
+
+def find_warnings(delivery: Delivery) -> list[str]:
+    """About the place of a delivery that is installed."""
+    with suppress(DeliveryError):  # the state of its unit says so
+        return [*_find_limits(delivery), *_check_place(delivery)]
+    return []
+
+
+def _find_limits(delivery: Delivery) -> Iterator[str]:
+    if delivery.action and delivery.action.unit.endswith((".socket", ".timer", ".path")):
+        yield f"a service that runs may not get the change. Name it instead of {delivery.action.unit}"
+    if is_in_memory(delivery.dest):
+        yield "the file is in memory. After a boot, it is missing until an SSO server answers"
 
 
 def _check_place(delivery: Delivery) -> Iterator[str]:

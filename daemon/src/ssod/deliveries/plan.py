@@ -48,13 +48,16 @@ class Delivery(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """`revision` changes with everything that the service reads at its start."""
+    """`revision` changes with everything that the service reads at its start. Only Ansible reads `from_tasks`: the deliveries
+    that the variable sso_deliveries does not own.
+    """
 
     revision: str
     state_directory: str
     runtime_directory: str
     deliveries: tuple[Delivery, ...]
     metrics_file: str = ""
+    from_tasks: tuple[str, ...] = ()
 
     @property
     def state_file(self) -> Path:

@@ -1,6 +1,7 @@
 """Compares what this host has with what the servers have. It reads no masked value."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
+from types import MappingProxyType
 from typing import Literal, NamedTuple
 
 import msgspec
@@ -31,7 +32,7 @@ class ServerView(NamedTuple):
 
 
 class HostView(NamedTuple):
-    """`stamps` by the name of the delivery. `now` is in seconds since 1970, and `monotonic` is the clock of systemd."""
+    """`stamps` and `warnings` by the name of the delivery. `now` is in seconds since 1970. `monotonic` is the clock of systemd."""
 
     state: State
     is_running: bool
@@ -39,6 +40,7 @@ class HostView(NamedTuple):
     units: Mapping[str, UnitView]
     now: float
     monotonic: float
+    warnings: Mapping[str, Sequence[str]] = MappingProxyType({})
 
 
 class DeliveryStatus(msgspec.Struct, frozen=True):
@@ -100,7 +102,8 @@ def build_status(plan: Plan, host: HostView, servers: ServerView, expiry: float 
             state, detail = "failed", refusal
         if state in ("current", "pending") and host.state.revision != plan.revision:
             state, detail = "waiting", "the service runs with earlier settings. Next: run site.yml"
-        deliveries.append(DeliveryStatus(delivery.name, state, record.versions, newest, detail, record.warning))
+        warning = "; ".join(filter(None, (record.warning, *host.warnings.get(delivery.name, ()))))
+        deliveries.append(DeliveryStatus(delivery.name, state, record.versions, newest, detail, warning))
     revision, outage = host.state.revision if host.is_running else "", explain_outage(servers.outage, expiry, host.now)
     return Status(host.is_running, revision, outage, deliveries, describe_expiry(expiry, host.now))
 

@@ -263,3 +263,16 @@ def test_show_prints_no_control_characters_from_names(ssoctl: Ssoctl, tmp_path: 
 
 def test_show_refuses_an_invalid_time(ssoctl: Ssoctl, log: Log) -> None:
     assert ssoctl("audit", "show", log.file, "--since", "yesterday").code == 2
+
+
+def test_summary_counts_the_acts_of_one_caller_and_names_the_missing_periods(ssoctl: Ssoctl, log: Log) -> None:
+    def summarize() -> list[str]:
+        return ssoctl("audit", "summary", "certificate:JOB", "--config", log.config).out.splitlines()
+
+    assert summarize() == ["2026-11-24T16:00:00Z  change configuration  billing/db  3", "2026-11-24T14:00:00Z  decrypt  app  12"]
+    log.older[0].unlink()
+    log.file.write_bytes(log.file.read_bytes().partition(b"\n")[2])
+    assert summarize()[2:] == [
+        "lines are missing before 2026-11-23T21:00:00Z",
+        "lines are missing after 2026-11-24T06:00:00Z, and before 2026-11-24T08:00:00Z",
+    ]

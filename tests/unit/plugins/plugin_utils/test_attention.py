@@ -36,7 +36,7 @@ def server(mastership: str) -> dict[str, t.Any]:
 
 def deliveries(state: str = "current", **changes: t.Any) -> dict[str, str]:
     delivery = {"name": "nginx", "state": state, "detail": "", "versions": {}, "newest": {}}
-    return {"stdout": json.dumps({"deliveries": [delivery], "is_running": True, "outage": None} | changes)}
+    return {"status": json.dumps({"deliveries": [delivery], "is_running": True, "outage": None} | changes)}
 
 
 def concerns(changes: dict[str, t.Any], groups: dict[str, list[str]] = GROUPS, remaining: t.Sequence[str] = ("m1", "m2", "db1", "web1")) -> list[str]:
@@ -45,7 +45,7 @@ def concerns(changes: dict[str, t.Any], groups: dict[str, list[str]] = GROUPS, r
         "m1": {"__sso_health": server("active"), "__sso_rotation_health": {"secret": {"next_key_id": None}, "rotation": {"left": 0}}},
         "m2": {"__sso_health": server("inactive")},
         "db1": {"__sso_health": {"msg": "there is no socket"}},
-        "web1": {"__sso_health": {}, "__sso_client_probe": {}, "sso_deliveries": [{}], "_sso_client_status": deliveries()},
+        "web1": {"__sso_health": {}, "sso_deliveries": [{}], "__sso_client_deliveries": deliveries()},
     }
     for path, value in changes.items():
         *parents, last = path.split(".")
@@ -55,7 +55,7 @@ def concerns(changes: dict[str, t.Any], groups: dict[str, list[str]] = GROUPS, r
 
 def test_healthy_environment_needs_no_attention() -> None:
     assert concerns({}) == []
-    assert concerns({"web1._sso_client_status": deliveries("pending")}) == []
+    assert concerns({"web1.__sso_client_deliveries": deliveries("pending")}) == []
 
 
 def test_features_that_are_off_need_no_attention() -> None:
@@ -97,11 +97,12 @@ def test_features_that_are_off_need_no_attention() -> None:
         ("m1.__sso_health.servers", [{"name": "m1"}], "m2 is not enrolled"),
         ("m1.__sso_health.servers", [{"name": each} for each in ("m1", "m2", "s1")], "s1 is enrolled, but not in the inventory"),
         ("m1.sso_may_become_master", "false", "a plain server in the inventory"),
-        ("web1._sso_client_status", deliveries("unit-failed"), "web1: nginx: UNIT-FAILED"),
-        ("web1._sso_client_status", deliveries(is_running=False), "STOPPED"),
-        ("web1._sso_client_status", deliveries(outage="refused"), "NO SERVER"),
-        ("web1._sso_client_status", {"stdout": ""}, "NOT SET UP"),
-        ("web1._sso_client_status", None, "not asked"),
+        ("web1.__sso_client_deliveries", deliveries("unit-failed"), "web1: nginx: UNIT-FAILED"),
+        ("web1.__sso_client_deliveries", deliveries(is_running=False), "STOPPED"),
+        ("web1.__sso_client_deliveries", deliveries(outage="refused"), "NO SERVER"),
+        ("web1.__sso_client_deliveries", {"status": ""}, "NOT SET UP"),
+        ("web1.__sso_client_deliveries", {"skipped": True}, "not asked"),
+        ("web1.__sso_client_deliveries.has_old_servers", True, "OLD SERVERS"),
     ],
 )
 def test_each_fault_is_named_once(path: str, value: t.Any, expected: str) -> None:

@@ -20,7 +20,7 @@ from ssod.cli.common.tables import build_table
 from ssod.cli.common.tls_transport import UNREACHABLE_NEXT_STEP, load_client_config
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.deliveries.certificate import explain_outage, read_expiry
-from ssod.deliveries.check import check_pending_value, check_plan
+from ssod.deliveries.check import check_pending_value, check_plan, find_warnings
 from ssod.deliveries.errors import DeliveryError, SandboxOutdated
 from ssod.deliveries.files import read_stamp
 from ssod.deliveries.main import RETRY_SIGNAL, run_service
@@ -162,7 +162,7 @@ def status(
 
 def _read_plan(file: Path) -> Plan:
     if file == DEFAULT_PLAN and not file.exists():
-        raise UsageError("this host has no deliveries", next_step="set sso_deliveries for it, and run site.yml")
+        raise UsageError("this host has no deliveries", next_step="add a task holdfast.sso.delivery, or set sso_deliveries")
     if file == DEFAULT_PLAN and not os.access(file, os.R_OK):
         raise NotAllowed(f"your user may not read {file}", next_step="run this as root")
     try:
@@ -174,10 +174,12 @@ def _read_plan(file: Path) -> Plan:
 def _read_host(plan: Plan) -> HostView:
     """A file that the service replaces during this read would look like somebody else's change."""
     units = {unit: read_unit(unit) for unit in {each.action.unit for each in plan.deliveries if each.action}}
+    warnings = {each.name: find_warnings(each) for each in plan.deliveries}
     while True:
         state, stamps = read_state(plan.state_file), {each.name: read_stamp(each.dest) for each in plan.deliveries}
         if state.deliveries == read_state(plan.state_file).deliveries:
-            return HostView(state, find_lock_holder(plan.lock_file) is not None, stamps, units, time.time(), time.monotonic())
+            is_running = find_lock_holder(plan.lock_file) is not None
+            return HostView(state, is_running, stamps, units, time.time(), time.monotonic(), warnings)
 
 
 def _print_status(found: Status) -> None:

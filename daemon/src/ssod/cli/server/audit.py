@@ -14,11 +14,13 @@ import msgspec
 import typer
 
 from ssod.audit.files import LOG_READ_ERRORS, find_audit_log_files, read_log_file_lines, sort_log_files_by_sequence
+from ssod.audit.summary import summarize
 from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.durations import parse_time
 from ssod.cli.common.errors import CliError, NotAllowed, UsageError
-from ssod.cli.common.options import path_argument, path_option
+from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, escape_for_terminal, print_json, warn
+from ssod.cli.common.principals import list_groups
 from ssod.cli.common.session import get_session
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.core.audit import AuditChainVerifier, AuditLine, AuditLogHead, audited_entry_name, parse_audit_line
@@ -138,6 +140,34 @@ def show(  # noqa: PLR0913  the parameters are the flags
     if not files:
         sys.stdout.flush()  # the note comes last, where a reader of a long log sees it
         print("ssoctl: this is only this host's log; `ssoctl changes` shows the changes in the whole environment", file=sys.stderr)
+
+
+@app.command()
+def summary(
+    principal: Annotated[str, typer.Argument(help="The caller, such as user:alice or certificate:web1.")],
+    files: LogFiles = None,
+    as_json: AsJson = False,
+    config: ConfigFile = DEFAULT_CONFIG_PATH,
+) -> None:
+    """Count what one caller was allowed to do on this host, and name the periods that the log lacks.
+
+    The playbook exposure.yml combines this for all servers.
+    """
+    ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
+    found = summarize((raw for _, raw in _read_audit_lines(ordered)), principal)
+    found.groups = list_groups(principal)
+    if as_json:
+        print_json(msgspec.json.encode(found))
+        return
+    for each in found.acts:
+        echo(f"{_format_seconds(each.last)}  {each.act}  {each.subject or '-'}  {each.count}")
+    for gap in found.gaps:
+        after = f"after {_format_seconds(gap.after)}, and " if gap.after else ""
+        echo(f"lines are missing {after}before {_format_seconds(gap.before)}")
+
+
+def _format_seconds(seconds: float) -> str:
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
 def _format_audit_line(line: AuditLine) -> str:

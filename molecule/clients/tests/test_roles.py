@@ -1,0 +1,110 @@
+"""Two roles and the inventory deliver to one host, and none of them removes what another one has delivered."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pytest
+from support.billing import CREDENTIAL, Billing
+from support.environment import Environment
+from support.hosts import PROJECT
+from support.waiting import wait_for
+
+pytestmark = pytest.mark.incremental
+HOST, SAMPLE = "web2", PROJECT / "samples/clients/new_host.yml"
+LISTED = {"/etc/nginx/conf.d/billing.conf", "/etc/billing/app.json", CREDENTIAL}
+OF_SAMPLE, OF_REPORTS = "/etc/invoices/invoices.conf", {"/etc/reports/a.conf", "billing.service:second"}
+REPORTS = [{"template": "reports.j2", "dest": "/etc/reports/a.conf"}, {"credential": "second", "value": "billing/db/user", "unit": "billing"}]
+
+
+def write_play(path: Path, *tasks: dict[str, Any], hosts: str = HOST, **more: Any) -> Path:
+    path.write_text(json.dumps([{"hosts": hosts, "become": True, "gather_facts": False, "tasks": list(tasks), **more}]))
+    return path
+
+
+@pytest.fixture(scope="module")
+def project(env: Environment, clients: Billing, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """A team's own playbook, role and inventory. That inventory comes first, and the control directory depends on `inventory_dir`."""
+    root = tmp_path_factory.mktemp("project")
+    for name, text in {
+        "roles/reports/templates/reports.j2": "{{ role_name }} @sso(billing/db/password)\n",
+        "roles/reports/tasks/main.yml": json.dumps([{"holdfast.sso.delivery": {"deliveries": REPORTS, "state": "{{ state | default('present') }}"}}]),
+        "hosts.json": json.dumps({"billing": {"hosts": {HOST: {}}}}),
+    }.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+    write_play(root / "reports.yml", roles=["reports"])
+    (servers := env.state / "shared.json").write_text(json.dumps({"sso_servers": {"hosts": dict.fromkeys(env.servers)}}))
+    directories = {"sso_control_dir": "{{ inventory_dir }}/control", "sso_pki_dir": "{{ sso_control_dir }}/pki"}
+    (root / "directories.json").write_text(json.dumps(directories))
+    with env.using(inventories=[root / "hosts.json", servers, *env.inventories]):
+        yield root
+    env.ssh(HOST, "systemctl disable --now invoices; rm -rf /etc/invoices /etc/reports")
+
+
+def test_new_role_is_predicted_and_then_delivers_beside_the_inventory(env: Environment, clients: Billing, project: Path) -> None:
+    clients.allow("web1")
+    options = ("--diff", "-e", f"@{project}/directories.json")
+    predicted = env.run_playbook(project / "reports.yml", "--check", "--diff")
+    assert predicted.changed and "+reports @sso(billing/db/password)" in predicted.output and "a real run is refused" in predicted.text
+    assert "--add certificate:web2" in env.run_failing_playbook(project / "reports.yml").text
+    env.run_playbook(SAMPLE, *options, "-e", '{"sso_deliveries": null}')
+    assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE}
+    assert env.ssh(HOST, "systemctl is-active invoices; tail -n 1 /etc/invoices/invoices.conf").replace("'", "") == f"active\nPASSWORD={clients.password}\n"
+    env.ssh(HOST, "ssoctl deliver retry")
+    env.run_playbook(project / "reports.yml")
+    assert env.ssh(HOST, "cat /etc/reports/a.conf") == f"reports {clients.password}\n"
+
+
+def test_second_run_of_each_changes_nothing(env: Environment, clients: Billing, project: Path) -> None:
+    for command in (["site", "--limit", HOST], [project / "reports.yml", "--check"], [project / "reports.yml"], [SAMPLE]):
+        assert env.run_playbook(*command).changes == []
+    assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE, *OF_REPORTS}
+
+
+def test_typo_and_partial_inventory_remove_nothing(env: Environment, clients: Billing, project: Path) -> None:
+    (typo := project / "typo.json").write_text(json.dumps({"sso_clients": {"hosts": {HOST: {"sso_deliverys": []}}}}))
+    with env.using(inventories=[typo if each.name == "clients.yml" else each for each in env.inventories]):
+        run = env.run_playbook("site", "--limit", HOST)
+        assert f"{HOST} {CREDENTIAL} current" in env.run_playbook("status").text
+    assert run.changes == [] and "did you mean sso_deliveries?" in run.text and "sso_deliveries is not set, so these stay" in run.text
+    assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE, *OF_REPORTS}
+
+
+def test_empty_list_removes_and_names_only_its_own_entries(env: Environment, clients: Billing, project: Path) -> None:
+    text = env.run_playbook("site", "--limit", HOST, "-e", '{"sso_deliveries": []}').text
+    assert all(f"no longer has {each}" in text for each in LISTED)
+    assert clients.status(HOST).keys() == {OF_SAMPLE, *OF_REPORTS}
+    assert env.ssh(HOST, "ls /etc/ssoctl/credentials/billing.service") == "second\n"
+    env.run_playbook("site", "--limit", HOST)
+    assert [env.run_playbook(project / "reports.yml", "-e", "state=absent").changed for _ in range(2)] == [1, 0]
+    assert env.ssh(HOST, "ls /etc/ssoctl/credentials/billing.service /etc/reports/a.conf").split()[::2] == ["/etc/reports/a.conf", "db-password"]
+
+
+def test_three_runs_deliver_at_once(env: Environment, clients: Billing, project: Path) -> None:
+    template, dests = str(project / "roles/reports/templates/reports.j2"), [f"/etc/reports/{each}.conf" for each in "bcd"]
+    tasks = [{"holdfast.sso.delivery": {"template": template, "dest": dest}, "vars": {"role_name": "x"}} for dest in dests]
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(env.run_playbook, [write_play(project / f"{number}.yml", task) for number, task in enumerate(tasks)]))
+    assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE, *dests}
+    removal = {"holdfast.sso.delivery": {"deliveries": [{"dest": each} for each in (*dests, OF_SAMPLE)], "state": "absent"}}
+    env.run_playbook(write_play(project / "remove.yml", removal))
+    assert clients.status(HOST).keys() == LISTED
+    clients.wait_until_used()
+
+
+def test_twenty_forks_add_and_remove_their_rights(env: Environment, project: Path) -> None:
+    def read_users() -> set[str]:
+        return set(env.api("m1", "GET", "/v1/applications/billing")["users"])
+
+    before, names = read_users(), [f"fork{number}" for number in range(20)]
+    (inventory := project / "forks.json").write_text(json.dumps({"forks": {"hosts": dict.fromkeys(names)}}))
+    for option, expected in (("add_users", before | {f"certificate:{each}" for each in names}), ("remove_users", before)):
+        task = {"holdfast.sso.application": {"name": "billing", option: "certificate:{{ inventory_hostname }}"}}
+        task["delegate_to"] = "{{ groups['sso_servers'][groups['forks'].index(inventory_hostname) % 2] }}"
+        assert env.run_playbook(write_play(project / "rights.yml", task, hosts="forks"), "-i", str(inventory), "--forks", "20").changed == 20
+        wait_for(lambda expected=expected: read_users() == expected, "the server has all changes")

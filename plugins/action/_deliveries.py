@@ -1,0 +1,57 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""For the role client: reads the deliveries of a host, or gives it the list of servers and the entries of sso_deliveries."""
+
+from __future__ import annotations
+
+import tomllib
+import typing as t
+
+from ansible.errors import AnsibleConnectionFailure
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import DeliveryAction, Result, render_config
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
+
+SPEC = {
+    "act": {"type": "str", "choices": ["read", "apply"], "required": True},
+    "deliveries": {"type": "list", "elements": "dict"},
+    "metrics_directory": {"type": "str", "default": ""},
+}
+VARIABLES = ("sso_deliveries", "sso_client_metrics_directory", "sso_client_group")
+
+
+def list_addresses(config: str) -> set[str]:
+    try:
+        return {each.get("address") for each in tomllib.loads(config).get("servers", ())}
+    except tomllib.TOMLDecodeError:
+        return set()
+
+
+class ActionModule(DeliveryAction):
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> Result:
+        super().run(tmp, task_vars)
+        _unused, options = self.validate_argument_spec(argument_spec=SPEC)
+        return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
+
+    def _read(self, task_vars: dict[str, t.Any]) -> Result:
+        try:
+            host = self.read_host()
+        except AnsibleConnectionFailure as error:
+            return {"changed": False, "reachable": False, "msg": str(error)}
+        config, wanted = host.read(CONFIG_FILE), render_config(host, task_vars)
+        return {
+            "changed": False,
+            "status": host.status,
+            "is_set_up": bool(config and host.build) and (bool(host.status) or PLAN_FILE not in host.files),
+            "has_old_servers": bool(config and wanted) and list_addresses(config) != list_addresses(wanted),
+        }
+
+    def _apply_list(self, options: dict[str, t.Any], task_vars: dict[str, t.Any]) -> Result:
+        for warning in variable_typo_warnings(task_vars, VARIABLES):
+            self._display.warning(warning)
+        host, texts = self.read_host(), self.render_templates(options["deliveries"] or ())
+        request = Request(options["deliveries"], texts, render_config(host, task_vars), is_list=True, metrics_directory=options["metrics_directory"])
+        return self.deliver(lambda _host: request, host, task_vars)

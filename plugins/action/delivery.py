@@ -1,0 +1,70 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module delivery: one task adds, changes or removes its own deliveries of a host."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import REFUSED, DeliveryAction, Result, render_config
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import DeliveryError, read_deliveries, read_name
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+
+NO_CLIENT = "this host is no client yet: put it into the group sso_clients, and run site.yml or the role holdfast.sso.client"
+
+
+def split_options(options: t.Mapping[str, t.Any]) -> tuple[list[object], bool]:
+    """The entries, and whether they must be absent. Raises DeliveryError."""
+    single = {key: value for key, value in options.items() if key not in ("state", "deliveries") and value is not None}
+    state, listed = options.get("state") or "present", options.get("deliveries")
+    if state not in ("present", "absent"):
+        raise DeliveryError(f"state is {state}: write present or absent")
+    if listed is not None and (single or not isinstance(listed, list)):
+        raise DeliveryError("deliveries must be a list, with all other options except state in its entries")
+    return [single] if listed is None else list(listed), state == "absent"
+
+
+class ActionModule(DeliveryAction):
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> Result:
+        super().run(tmp, task_vars)
+        variables = task_vars or {}
+        try:
+            entries, is_absent = split_options(self._task.args)
+            absent = list(map(read_name, entries)) if is_absent else []
+        except DeliveryError as error:
+            return refusal([str(error)], REFUSED)
+        source = "deliveries" if "deliveries" in self._task.args else ""
+        deliveries, errors = read_deliveries([] if is_absent else entries, self._list_template_directories(), source)
+        if errors:
+            return refusal(errors, REFUSED)
+        texts, host = self.render_templates(deliveries), self.read_host()
+        if not host.is_root:
+            return refusal(["the task needs root: add become: true"], REFUSED)
+        if not deliveries and not (absent and host.read(PLAN_FILE)):
+            return {"changed": False, "removed": []}
+        # A server without deliveries may have no list of servers, or an old one.
+        config = (render_config(host, variables) if host.is_server else "") or host.read(CONFIG_FILE)
+        if not (config and host.build):
+            warning = f"{variables['inventory_hostname']}: unless an earlier task changes that, a real run is refused: {NO_CLIENT}"
+            return {"changed": True, "removed": [], "warnings": [warning]} if self._task.check_mode else refusal([NO_CLIENT], REFUSED)
+        metrics_directory = self._templar.template(variables.get("sso_client_metrics_directory"))
+
+        def make_request(host: Host) -> Request:
+            """Only the role client changes the servers and the metrics of a service that runs. This run may have a partial inventory."""
+            if host.read(PLAN_FILE):
+                return Request(deliveries, texts, host.read(CONFIG_FILE) or config, absent=absent)
+            return Request(deliveries, texts, config, metrics_directory=metrics_directory)
+
+        return self.deliver(make_request, host, variables)
+
+    def _list_template_directories(self) -> list[str]:
+        """Those of ansible.builtin.template."""
+        bases = [os.path.dirname(each) if os.path.basename(each) == "tasks" else each for each in self._task.get_search_path()]
+        bases += [*self._task.get_search_path(), self._loader.get_basedir()]
+        return [os.path.join(base, directory) for base in dict.fromkeys(bases) for directory in ("templates", "")]

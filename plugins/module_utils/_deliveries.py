@@ -1,0 +1,55 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this module util is **PRIVATE** to the collection. It can change at any time.
+
+"""The files of a host's deliveries, and what the output of `ssoctl deliver status --json` says about some of them."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import typing as t
+
+SSOCTL = "/opt/ssod/current/bin/ssoctl"
+SERVICE = "holdfast-deliver.service"
+CONFIG_FILE = "/etc/ssoctl/client.toml"
+PLAN_FILE = "/etc/ssoctl/deliveries.json"
+UNITS_DIRECTORY = "/etc/systemd/system"
+UNIT_FILE = f"{UNITS_DIRECTORY}/{SERVICE}"
+STATE_DIRECTORY = "/var/lib/ssoctl"
+RUNTIME_DIRECTORY = "/run/holdfast-deliver"
+# SELinux lets systemd read credentials below /etc, but not below /var.
+CREDENTIALS_DIRECTORY = "/etc/ssoctl/credentials"
+DROPIN = "holdfast-credentials.conf"
+# Patterns for the shell and for glob.
+DROPINS, CREDENTIALS = f"{UNITS_DIRECTORY}/*.d/holdfast-credentials*.conf", f"{CREDENTIALS_DIRECTORY}/*/*"
+
+# The file is right in these states, although its unit may still use the old one.
+DELIVERED_STATES = ("current", "pending", "unit-failed")
+
+
+def file_mode(path: str) -> int:
+    return 0o600 if path == PLAN_FILE else 0o644
+
+
+def parse_status(output: str) -> dict[str, t.Any] | None:
+    with contextlib.suppress(ValueError, TypeError):
+        return dict(json.loads(output))
+    return None
+
+
+def delivery_errors(output: str, names: t.Collection[str]) -> list[str]:
+    """Only of the deliveries with these names. Those of another team must not fail a task."""
+    status = parse_status(output)
+    if status is None:
+        return [" ".join(output.split()) or "ssoctl deliver status has failed"]
+    errors = [f"{each['name']}: {each['detail']}" for each in status["deliveries"] if each["name"] in names and each["state"] not in DELIVERED_STATES]
+    return errors if status["is_running"] else [*errors, "the service is stopped. Next: journalctl -u holdfast-deliver"]
+
+
+def needs_restart(output: str, revision: str, names: t.Collection[str]) -> bool:
+    """A restart also makes the service compare every file at once."""
+    status = parse_status(output)
+    return status is None or status["revision"] != revision or bool(delivery_errors(output, names))

@@ -1,0 +1,218 @@
+#!/usr/bin/python
+
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Installs a plan of deliveries on a host, under a lock. The actions `delivery` and `_deliveries` make the plan."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+---
+module: _deliveries
+short_description: "Private: install the deliveries of a host"
+version_added: 0.4.0
+author:
+  - Holdfast maintainers (!UNKNOWN)
+description:
+  - Writes the files of the delivery service, restarts it if it has other settings, and waits for the deliveries.
+  - Only the role P(holdfast.sso.client#role) and M(holdfast.sso.delivery) use this module, through an action with other options. It can change
+    in any release.
+options:
+  earlier_document:
+    description: The content of C(deliveries.json) from which the plan was made. If the file has changed since, the module does nothing.
+    type: str
+    required: true
+  config:
+    description: The content of C(client.toml). It is written even if the deliveries are refused.
+    type: str
+    required: true
+  checked:
+    description: A document with the deliveries that must pass C(ssoctl deliver check). Empty if there are none.
+    type: str
+    required: true
+  names:
+    description: The deliveries that the task waits for.
+    type: list
+    elements: str
+    required: true
+  plan:
+    description: The result of C(plan_deliveries). If it is empty, the service is removed.
+    type: dict
+    required: true
+extends_documentation_fragment:
+  - holdfast.sso._ssod.attributes
+"""
+
+EXAMPLES = r"""
+- name: Read the state of the deliveries
+  holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
+    act: read
+"""
+
+RETURN = r"""
+is_stale:
+  description: Whether another run has changed the deliveries meanwhile.
+  returned: success
+  type: bool
+refusals:
+  description: Why the deliveries cannot work. Then they stay as they are.
+  returned: success
+  type: list
+  elements: str
+status:
+  description: What C(ssoctl deliver status --json) has printed afterwards.
+  returned: success
+  type: str
+"""
+
+import contextlib
+import fcntl
+import glob
+import json
+import os
+import re
+import shutil
+import time
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as deliveries
+
+SPEC: dict[str, t.Any] = {
+    "earlier_document": {"type": "str", "required": True},
+    "config": {"type": "str", "required": True},
+    "checked": {"type": "str", "required": True},
+    "names": {"type": "list", "elements": "str", "required": True},
+    "plan": {"type": "dict", "required": True},
+}
+LOCK_FILE = "/run/holdfast-deliveries.lock"
+# How long a task waits for the tasks of other runs, and for its files (seconds).
+LOCK_SECONDS, DELIVERY_SECONDS = 600, 60
+
+
+def read_text(path: str) -> str:
+    with contextlib.suppress(FileNotFoundError), open(path, encoding="utf-8", errors="replace", newline="") as stream:
+        return stream.read()
+    return ""
+
+
+class Host:
+    def __init__(self, module: AnsibleModule) -> None:
+        self._module = module
+        self.is_changed = False
+
+    def _run(self, *command: str, **options: t.Any) -> tuple[int, str, str]:
+        return self._module.run_command(list(command), expand_user_and_vars=False, **options)
+
+    def _systemctl(self, *arguments: str) -> None:
+        self._run("systemctl", *arguments, check_rc=True)
+        self.is_changed = True
+
+    def lock(self) -> None:
+        """Until the module ends."""
+        descriptor, deadline = os.open(LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o600), time.monotonic() + LOCK_SECONDS
+        while time.monotonic() < deadline:
+            with contextlib.suppress(BlockingIOError):
+                return fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            time.sleep(0.1)
+        return self._module.fail_json(msg=f"another run has changed the deliveries of this host for {LOCK_SECONDS} s: run this again when it has ended")
+
+    def make_directory(self, path: str) -> None:
+        if not os.path.exists(path):
+            self._run("install", "--directory", "--mode", "0755", path, check_rc=True)
+            self.is_changed = True
+
+    def write(self, path: str, content: str) -> bool:
+        mode = deliveries.file_mode(path)
+        if read_text(path) == content and (os.stat(path).st_mode & 0o7777, os.stat(path).st_uid) == (mode, 0):
+            return False
+        staged = os.path.join(os.path.dirname(path), f".{os.path.basename(path)}.new")
+        with open(os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="utf-8", newline="") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fchmod(stream.fileno(), mode)
+            os.fsync(stream.fileno())
+        os.rename(staged, path)
+        self._module.set_default_selinux_context(path, False)
+        self.is_changed = True
+        return True
+
+    def remove(self, *paths: str) -> None:
+        for path in filter(os.path.lexists, paths):
+            (shutil.rmtree if os.path.isdir(path) else os.unlink)(path)
+            self.is_changed = True
+
+    def check(self, document: str) -> list[str]:
+        code, _output, errors = self._run(deliveries.SSOCTL, "deliver", "check", "--file", "-", data=document)
+        return [] if code == 0 else [re.sub("^(ssoctl:|  -) ", "", line) for line in errors.splitlines()] or [f"ssoctl has ended with {code}"]
+
+    def read_status(self, wait: int = 0) -> str:
+        _code, output, errors = self._run(deliveries.SSOCTL, "deliver", "status", "--json", "--wait", str(wait))
+        return output or errors
+
+    def run_service(self, plan: t.Mapping[str, t.Any], names: t.Sequence[str]) -> str:
+        """Returns the status."""
+        for directory in plan["directories"]:
+            self.make_directory(directory)
+        has_new_units = sum(self.write(path, content) for path, content in plan["unit_files"].items())
+        self.write(deliveries.PLAN_FILE, plan["document"])
+        if self._run("systemctl", "is-enabled", deliveries.SERVICE)[0] != 0:
+            self._systemctl("enable", deliveries.SERVICE)
+        if has_new_units or deliveries.needs_restart(self.read_status(), plan["revision"], names):
+            self._systemctl("daemon-reload")
+            self._systemctl("restart", deliveries.SERVICE)
+        status = self.read_status(DELIVERY_SECONDS if names else 5)
+        self.prune(plan["kept"])  # last, because the service of the earlier deliveries could write a credential again
+        return status
+
+    def prune(self, kept: t.Collection[str]) -> None:
+        """systemd must forget a credential before its file goes. Otherwise, the unit could not start."""
+        dropins, credentials = ([path for path in glob.glob(each) if path not in kept] for each in (deliveries.DROPINS, deliveries.CREDENTIALS))
+        if dropins or credentials:
+            self.remove(*dropins)
+            self._systemctl("daemon-reload")
+            self.remove(*credentials)
+
+    def remove_service(self, document: str) -> None:
+        """The list of deliveries goes last, because it tells the next run that something is left."""
+        if os.path.exists(deliveries.UNIT_FILE):
+            self._systemctl("disable", "--now", deliveries.SERVICE)
+        self.prune(())
+        self.remove(deliveries.STATE_DIRECTORY, deliveries.RUNTIME_DIRECTORY, json.loads(document).get("metrics_file", ""), deliveries.UNIT_FILE)
+        self._systemctl("daemon-reload")
+        self.remove(deliveries.PLAN_FILE)
+
+
+def apply_plan(host: Host, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    host.lock()
+    if read_text(deliveries.PLAN_FILE) != params["earlier_document"]:
+        return {"is_stale": True}
+    if params["config"]:
+        host.make_directory(os.path.dirname(deliveries.CONFIG_FILE))
+        host.write(deliveries.CONFIG_FILE, params["config"])
+    if params["checked"] and (refusals := host.check(params["checked"])):
+        return {"refusals": refusals}
+    if params["plan"]:
+        return {"status": host.run_service(params["plan"], params["names"])}
+    if params["earlier_document"]:
+        host.remove_service(params["earlier_document"])
+    return {}
+
+
+def main() -> None:
+    module = AnsibleModule(SPEC, supports_check_mode=True)
+    host, checked = Host(module), module.params["checked"]
+    try:
+        if module.check_mode:
+            result = {"refusals": host.check(checked) if checked else []}
+        else:
+            result = apply_plan(host, module.params)
+    except OSError as error:
+        module.fail_json(changed=host.is_changed, msg=f"{error.filename or 'a file of the deliveries'} cannot be written: {error.strerror}")
+    module.exit_json(**{"changed": host.is_changed, "is_stale": False, "refusals": [], "status": "", **result})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,92 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""What the actions `delivery` and `_deliveries` share: they read the host, plan a change, and let the module _deliveries make it."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.template import trust_as_template
+from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Change, Request, plan_change, render_file
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import SCRIPT, Host, parse_host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import list_servers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
+
+Result = dict[str, t.Any]
+
+REFUSED = "refused, and the deliveries of this host stay as they are"
+# Each further attempt means that another run has made its change.
+MAX_ATTEMPTS = 50
+# An earlier task of a real run may remove these causes of a refusal.
+CURABLE_REFUSALS = ("this host has no ", "--add certificate:")
+
+
+def render_config(host: Host, task_vars: t.Mapping[str, t.Any]) -> str:
+    """Empty if the inventory has no server. An SSO server uses the certificate of ssod, so that its removal revokes one key."""
+    servers = list_servers(name=task_vars["inventory_hostname"], servers=task_vars["groups"].get("sso_servers", ()), hostvars=task_vars["hostvars"])
+    return render_file("client.toml.j2", tls="/etc/ssod/tls" if host.is_server else "/etc/ssoctl/tls", servers=servers) if servers else ""
+
+
+class DeliveryAction(ShellAction):
+    def read_host(self) -> Host:
+        """A sudo with the option requiretty refuses pipelining."""
+        try:
+            return parse_host(self.run_script(SCRIPT))
+        except AnsibleError as error:
+            if isinstance(error, AnsibleConnectionFailure) or not self._connection.is_pipelining_enabled():
+                raise
+        self._connection.set_option("pipelining", False)
+        return parse_host(self.run_script(SCRIPT))
+
+    def render_templates(self, deliveries: t.Iterable[Delivery]) -> dict[str, str]:
+        lookup = trust_as_template("lookup('ansible.builtin.template', _sso_template)")
+        templates = {each["template"] for each in deliveries if each["template"]}
+        texts = {path: self._templar.evaluate_expression(lookup, local_variables={"_sso_template": path}) for path in templates}
+        return {path: "" if text is None else str(text) for path, text in texts.items()}
+
+    def deliver(self, make_request: t.Callable[[Host], Request], host: Host, task_vars: dict[str, t.Any]) -> Result:
+        for _attempt in range(MAX_ATTEMPTS):
+            request = make_request(host)
+            change = plan_change(request, host)
+            if change.errors:
+                return refusal(change.errors, REFUSED)
+            done = self._apply(change, host, task_vars) if change.is_due else {"changed": False, "refusals": [], "status": host.status}
+            if done.get("failed"):
+                return done
+            if not done.get("is_stale"):
+                return self._report(request, change, done, task_vars["inventory_hostname"])
+            host = self.read_host()
+        return refusal(["other runs change the deliveries of this host all the time: run this again"], REFUSED)
+
+    def _apply(self, change: Change, host: Host, task_vars: dict[str, t.Any]) -> Result:
+        options, is_checking = change.options, self._task.check_mode
+        if is_checking and host.read(paths.CONFIG_FILE) != options["config"]:
+            options = options | {"checked": ""}  # ssoctl would ask other servers
+        done = self._execute_module("holdfast.sso._deliveries", options, task_vars=task_vars)
+        return done | {"changed": True, "status": host.status} if is_checking and not done.get("failed") else done
+
+    def _report(self, request: Request, change: Change, done: Result, host_name: str) -> Result:
+        refusals, names, warnings = done["refusals"], change.options["names"], list(change.warnings)
+        reasons = refusals[1:]  # below a heading
+        if self._task.check_mode and not request.is_list and reasons and all(any(each in line for each in CURABLE_REFUSALS) for line in reasons):
+            warnings += [f"unless an earlier task changes that, a real run is refused: {line}" for line in reasons]
+        elif refusals:
+            return refusal(refusals, REFUSED)
+        status = paths.parse_status(done["status"]) or {"deliveries": []}
+        for each in (each for each in status["deliveries"] if each["name"] in names):
+            texts = (each.get("warning"), each["state"] == "unit-failed" and each["detail"])
+            warnings += [f"{each['name']}: {text}" for text in texts if text]
+        result = {"changed": done["changed"], "removed": change.removed, "warnings": [f"{host_name}: {each}" for each in warnings]}
+        result |= {"diff": change.diffs} if self._task.diff and change.diffs else {}
+        result |= {"status": done["status"]} if request.is_list else {}
+        if change.options["plan"] and not self._task.check_mode and (errors := paths.delivery_errors(done["status"], names)):
+            return refusal(errors, "these deliveries have failed, and their old files stay") | result
+        return result

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Reads all that the deliveries need to know of a host, with one script of the shell."""
+
+from __future__ import annotations
+
+import base64
+import dataclasses
+import json
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+
+Entry = dict[str, t.Any]  # of deliveries.json
+
+# Each line has a kind, a content in base64, and for a file its permissions and its path.
+SCRIPT = f"""
+say() {{ printf '%s %s %s\\n' "$1" "$(base64 -w0)" "$2"; }}
+id -u | say user
+readlink -e /opt/ssod/current | say build
+systemctl --version | say systemd
+[ ! -e /etc/ssod/ssod.toml ] || echo yes | say server
+[ ! -e {paths.UNITS_DIRECTORY}/multi-user.target.wants/{paths.SERVICE} ] || echo yes | say enabled
+for file in {paths.CONFIG_FILE} {paths.PLAN_FILE} {paths.UNIT_FILE} {paths.DROPINS}; do
+  [ ! -f "$file" ] || say file "$(stat -c %a:%u "$file") $file" <"$file"
+done
+for file in {paths.CREDENTIALS}; do
+  [ ! -f "$file" ] || say file "- $file" </dev/null
+done
+[ ! -f {paths.PLAN_FILE} ] || {paths.SSOCTL} deliver status --json </dev/null | say status
+"""
+
+
+@dataclasses.dataclass(frozen=True)
+class Host:
+    """`build` is the directory of ssoctl, or empty. `files` have the permissions and the content for each path. A credential has neither."""
+
+    is_root: bool = True
+    build: str = ""
+    systemd: int = 0
+    is_server: bool = False
+    is_enabled: bool = False
+    files: t.Mapping[str, tuple[str, str]] = dataclasses.field(default_factory=dict)
+    status: str = ""
+
+    def read(self, path: str) -> str:
+        return self.files.get(path, ("", ""))[1]
+
+    def has(self, path: str, content: str) -> bool:
+        return self.files.get(path) == (f"{paths.file_mode(path):o}:0", content)
+
+    def read_document(self) -> dict[str, t.Any]:
+        """Raises ValueError."""
+        return dict(json.loads(self.read(paths.PLAN_FILE))) if paths.PLAN_FILE in self.files else {}
+
+
+def parse_host(output: str) -> Host:
+    found, files = {}, {}
+    for line in output.splitlines():
+        kind, encoded, rest = line.split(" ", 2)
+        content = base64.b64decode(encoded).decode(errors="replace")
+        if kind == "file":
+            permissions, _space, path = rest.partition(" ")
+            files[path] = (permissions, content)
+        else:
+            found[kind] = content.strip()
+    systemd = next((int(word) for word in found["systemd"].split() if word.isdecimal()), 0)
+    return Host(found["user"] == "0", found["build"], systemd, "server" in found, "enabled" in found, files, found.get("status", ""))

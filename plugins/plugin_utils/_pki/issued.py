@@ -1,0 +1,26 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Reads the copies that the control node keeps of the certificates of hosts. It keeps none of those of people and programs."""
+
+from __future__ import annotations
+
+import contextlib
+import pathlib
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+
+
+def load_first(pem: bytes) -> list[t.Any]:
+    """The first certificate, or none."""
+    with contextlib.suppress(ValueError):
+        return load_certificates(pem)[:1]
+    return []
+
+
+def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
+    return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}

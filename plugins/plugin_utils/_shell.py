@@ -1,0 +1,33 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Runs a script of the shell on a host. That takes a fraction of the time of a module, and needs no Python there."""
+
+from __future__ import annotations
+
+import shlex
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+# A login script or sudo may print other text before this line.
+BEGINNING = "== holdfast\n"
+
+
+class ShellAction(ActionBase):
+    def run_script(self, script: str) -> str:
+        """Returns its standard output. Raises AnsibleActionFail."""
+        script = f"exec 2>/dev/null\nprintf '%s' {shlex.quote(BEGINNING)}\n{script}"
+        shell = f"{self._compute_environment_string()} sh"
+        # Like a module, use a terminal only without pipelining.
+        if self._connection.is_pipelining_enabled():
+            done = self._low_level_execute_command(shell, in_data=script.encode())
+        else:
+            done = self._low_level_execute_command(f"{shell} -c {shlex.quote(script)}")
+        before, beginning, output = done["stdout"].replace("\r\n", "\n").partition(BEGINNING)
+        if done["rc"] != 0 or not beginning:
+            raise AnsibleActionFail(f"the shell has failed: {done['stderr'].strip() or before.strip()}")
+        return output

@@ -1,0 +1,95 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A task and the variable sso_deliveries change only their own deliveries."""
+
+from __future__ import annotations
+
+import dataclasses
+import itertools
+import json
+import typing as t
+
+import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request, plan_change
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import find_directories
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+
+
+def request(names: str | None, field: str = "password", **options: t.Any) -> Request:
+    """Each letter is a credential."""
+    given = [{"credential": name, "value": f"billing/db/{field}", "unit": "u"} for name in names or ""]
+    return Request(None if names is None else read_deliveries(given, [])[0], {}, "servers", **options)
+
+
+def apply(*requests: Request, state: str = "current") -> Host:
+    host = Host(build="1", is_enabled=True)
+    for each in requests:
+        plan = plan_change(each, host).options["plan"]
+        files = {paths.CONFIG_FILE: each.config} | (plan and {paths.PLAN_FILE: plan["document"], **plan["unit_files"]})
+        deliveries = [{"name": entry["name"], "state": state, "detail": ""} for entry in json.loads(plan["document"])["deliveries"]] if plan else []
+        status = json.dumps({"revision": plan.get("revision"), "is_running": True, "deliveries": deliveries})
+        host = dataclasses.replace(host, files={path: (f"{paths.file_mode(path):o}:0", text) for path, text in files.items()}, status=status)
+    return host
+
+
+def names_on(host: Host) -> str:
+    return "".join(sorted(each["credential"] for each in host.read_document().get("deliveries", ())))
+
+
+LIST, FIRST, SECOND = request("ab", is_list=True), request("c"), request("de")
+
+
+@pytest.mark.parametrize("order", list(itertools.permutations([LIST, FIRST, SECOND])))
+def test_any_order_gives_all_deliveries_and_no_second_change(order: tuple[Request, ...]) -> None:
+    requests = [dataclasses.replace(each, metrics_directory="/metrics") if each.is_list else each for each in order]
+    host = apply(*requests)
+    assert (names_on(host), [plan_change(each, host).is_due for each in requests]) == ("abcde", [False] * 3)
+
+
+@pytest.mark.parametrize(
+    ("last", "left", "warning"),
+    [
+        (request(None, is_list=True), "abc", "is not set, so these stay: u.service:a, u.service:b"),
+        (request("", is_list=True), "c", "no longer has u.service:b"),
+        (request("", absent=["u.service:c", "u.service:x"]), "ab", ""),
+        (request("a", "user"), "abc", "u.service:a came from sso_deliveries"),
+    ],
+)
+def test_only_what_is_named_is_removed(last: Request, left: str, warning: str) -> None:
+    warnings = " ".join(plan_change(last, apply(LIST, FIRST)).warnings)
+    assert names_on(apply(LIST, FIRST, last)) == left and warning in warnings and bool(warning) == bool(warnings)
+
+
+def test_list_neither_changes_nor_removes_an_entry_that_a_task_has_taken_over() -> None:
+    assert "also writes u.service:a" in plan_change(LIST, apply(LIST, request("a", "user"))).errors[0]
+    assert names_on(apply(LIST, request("a"), LIST, request("", is_list=True))) == "a"
+
+
+def test_failed_delivery_concerns_only_its_own_task() -> None:
+    host = apply(FIRST, state="failed")
+    assert [plan_change(each, host).is_due for each in (FIRST, request(None, is_list=True))] == [True, False]
+
+
+def test_new_servers_restart_the_service_even_without_the_list() -> None:
+    host = apply(FIRST)
+    change = plan_change(dataclasses.replace(request(None, is_list=True), config="others"), host)
+    assert change.is_due and change.options["plan"]["revision"] != host.read_document()["revision"]
+
+
+@pytest.mark.parametrize(
+    ("own", "expected"),
+    [
+        (("/app/.holdfast", ""), ("/env/.holdfast", "/env/.holdfast/pki")),
+        (("/app/.holdfast", "/app/.holdfast/pki"), ("/env/.holdfast", "/env/.holdfast/pki")),
+        (("/of/play", ""), ("/of/play", "/of/play/pki")),
+        (("/app/.holdfast", "/of/play"), ("/env/.holdfast", "/of/play")),
+    ],
+)
+def test_client_of_a_second_inventory_uses_the_directories_of_the_servers(own: tuple[str, str], expected: tuple[str, str]) -> None:
+    hostvars = {"web1": {"sso_control_dir": "/app/.holdfast"}, "m1": {"sso_control_dir": "/env/.holdfast"}}
+    found = find_directories(name="web1", servers=["m1"], hostvars=hostvars, own={"sso_control_dir": own[0], "sso_pki_dir": own[1], "sso_environment": ""})
+    assert (found["control"], found["pki"]) == expected
