@@ -81,6 +81,7 @@ import uuid
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._principals import list_environment_readers
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
 
 SPEC: dict[str, t.Any] = {
@@ -121,13 +122,23 @@ class PasswordChange:
         current = self._api.get(*self._path, reveal="true")  # a disabled application must not be noticed after the target has changed
         pending = self._api.find(*self._path, "pending")
         application = self._api.get("applications", self._application)
-        result = {"is_pending": pending is not None, "version": current["version"], "readers": application["users"] + application["administrators"]}
+        result = {"is_pending": pending is not None, "version": current["version"], "readers": [*application["users"], *application["administrators"]]}
+        result["readers"] += self._list_administrators()
         if pending is None and self._params["discard"]:
             return {**result, "summary": f"{self._entry} has no pending value"}
         fields = self._claim(pending, current, dry_run=True)["fields"]
         self.changed = self._dry_run
         verb = "discard" if self._params["discard"] else "complete" if pending else "make"
         return {**result, "summary": f"this would {verb} a change of {', '.join(fields)} of {self._entry}"}
+
+    def _list_administrators(self) -> list[str]:
+        """They may read every application. An application's own administrator may not ask for them."""
+        try:
+            return list_environment_readers(self._api)
+        except SsodRefusal as refusal:
+            if refusal.problem != "forbidden":
+                raise
+            return []
 
     def claim(self) -> Fields:
         pending = self._api.find(*self._path, "pending")

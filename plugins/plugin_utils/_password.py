@@ -9,12 +9,15 @@
 from __future__ import annotations
 
 import base64
+import errno
 import json
 import re
 import typing as t
 from urllib.parse import quote
 
 import yaml
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca import has_dns_name
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
 
 Result = t.Mapping[str, t.Any]
 
@@ -22,6 +25,8 @@ Result = t.Mapping[str, t.Any]
 MIN_HIDDEN_RUN = 6
 MAX_MESSAGE_LENGTH = 2000
 LOCKED_OUT_STATES = ("failed", "reverted", "unit-failed")
+# What ssoctl says on a host without deliveries.
+NO_DELIVERIES = "this host has no deliveries"
 
 
 def variable_errors(*, entry: str, files: t.Mapping[str, str], generate: t.Sequence[t.Any], accounts: t.Sequence[str], servers: t.Sequence[str]) -> list[str]:
@@ -73,17 +78,39 @@ def server_errors(*, results: t.Sequence[Result]) -> list[str]:
     return [f"{name}: {problem}" for name, problem in problems.items()] if all(problems.values()) else []
 
 
-def hosts_with_deliveries(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], hostvars: t.Mapping[str, t.Any]) -> list[str]:
-    """Leaves out the clients that may not read the application."""
-    allowed = {each.lower() for each in readers}
-    clients = [name for name in groups.get("sso_clients", ()) if f"certificate:{name.lower()}" in allowed]
-    return [name for name in dict.fromkeys([*groups["sso_servers"], *clients]) if hostvars[name].get("sso_deliveries")]
+def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str) -> dict[str, list[str]]:
+    """Sorts the certificates that may read the application. The run can ask the `hosts`, but not the `absent` hosts, nor the `programs`.
+
+    Only the control node's copies tell a host from a program. Without them, each certificate may be that of a host.
+    """
+    names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
+    issued = read_issued(pki_dir).values()
+    ours = {*groups["sso_servers"], *groups.get("sso_clients", ())}
+    hosts = [name for name in groups["all"] if name.lower() in names and (name in ours or any(has_dns_name(each, name) for each in issued))]
+    others = [name for name in names if name not in map(str.lower, hosts)]
+    absent = [name for name in others if not issued or any(has_dns_name(each, name) for each in issued)]
+    return {"hosts": hosts, "absent": absent, "programs": [name for name in others if name not in absent]}
+
+
+def judge_readers(*, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str]) -> dict[str, list[str]]:
+    """The `errors` and `warnings` about the certificates from `find_readers` that the run cannot ask."""
+    refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
+    unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
+    errors = [f"{name} may read the value and use the other account, but it is not in this inventory" for name in refused]
+    advice = f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add -e sso_unchecked_hosts={','.join(refused)}"
+    warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
+    return {"errors": errors and [*errors, advice], "warnings": warnings if unchecked else []}
+
+
+def _has_no_deliveries(result: Result) -> bool:
+    """A host of the inventory may not be a client yet."""
+    return NO_DELIVERIES in str(result.get("stderr", "")) or (result.get("rc") == errno.ENOENT and not result.get("stderr"))
 
 
 def delivery_problem(*, result: Result, entry: str, version: int) -> str:
     """Why the host of this result of `ssoctl deliver status --json` may still use the previous account. Empty if it does not."""
     if (status := _read_status(result)) is None:
-        return _describe_silence(result)
+        return "" if _has_no_deliveries(result) else _describe_silence(result)
     return "; ".join(
         f"{each['name']} is {each['state']} at version {each['versions'][entry]}" + (f" ({each['detail']})" if each["detail"] else "")
         for each in _find_unfinished(status, entry, version)
@@ -91,10 +118,13 @@ def delivery_problem(*, result: Result, entry: str, version: int) -> str:
     )
 
 
-def delivery_errors(*, results: t.Sequence[Result], entry: str, version: int) -> list[str]:
-    problems = {each["_sso_password_host"]: delivery_problem(result=each, entry=entry, version=version) for each in results}
+def delivery_errors(*, results: t.Sequence[Result], entry: str, version: int, accepted: t.Sequence[str] = ()) -> list[str]:
+    """A host that is `accepted` need not answer."""
+    counted = [each for each in results if _read_status(each) or each["_sso_password_host"] not in accepted]
+    problems = {each["_sso_password_host"]: delivery_problem(result=each, entry=entry, version=version) for each in counted}
     errors = [f"{name} may still use the other account: {problem}" for name, problem in problems.items() if problem]
-    return errors and [*errors, "Next: run this again when `holdfast.sso.status` shows them as current. Without sso_accounts, it changes the account in use"]
+    advice = "Next: run this again when `holdfast.sso.status` shows them as current. To go on without a silent host, add -e sso_unchecked_hosts=HOST"
+    return errors and [*errors, advice]
 
 
 def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]]:
@@ -104,7 +134,7 @@ def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]
         host, lines = each["_sso_password_host"], str(each.get("stderr") or "").splitlines()
         if each.get("rc") == 1 and (refusals := [f"{host}: {line[4:]}" for line in lines if line.startswith("  - ")]):
             errors += refusals
-        elif each.get("rc") != 0:
+        elif each.get("rc") != 0 and not _has_no_deliveries(each):
             reason = "it has an earlier release" if "--pending" in "".join(lines) else _describe_silence(each)
             warnings.append(f"{host} cannot say whether the new value of {entry} fits into its deliveries: {reason}")
     advice = "Next: correct the template, run site.yml, and run this with -e sso_resume=true. To discard the value, also add -e sso_discard=true"
@@ -138,7 +168,7 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
     errors, warnings = [], []
     for result in results:
         host, status = result["_sso_password_host"], _read_status(result)
-        if status is None:
+        if status is None and not _has_no_deliveries(result):
             warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
         for each in _find_unfinished(status, entry, version) if status else ():
             line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")

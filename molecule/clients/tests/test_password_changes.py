@@ -167,10 +167,13 @@ def test_client_that_is_off_causes_only_warnings(env: Environment, clients: Bill
     clients.wait_until_used("web1")
 
 
-def test_no_login_fails_in_three_changes_of_two_accounts(env: Environment, clients: Billing, target: Target, report: Report) -> None:
+def test_no_login_fails_in_three_changes_of_two_accounts(
+    env: Environment, clients: Billing, target: Target, report: Report, write_inventory: Callable[..., Path]
+) -> None:
     def logins() -> list[list[str]]:
         return [line.split() for line in env.ssh("web1", "cat /run/orders.log", check=False).splitlines()]
 
+    servers_only = write_inventory("servers-only", {}, sso_master=["m1"], sso_standbys=["m2"], targets=["pg1"])
     shared = Target(clients, "postgresql", "shared")
     shared.create("orders_b", is_stored=False)
     shared.create("orders_a")
@@ -181,6 +184,9 @@ def test_no_login_fails_in_three_changes_of_two_accounts(env: Environment, clien
             env.run_playbook("site", "--limit", "web1")
             env.ssh("web1", "systemctl start orders")
             wait_for(logins, "the unit logs in")
+            with env.using(inventories=[each for each in env.inventories[:-2] if each.name != "clients.yml"] + [servers_only]):
+                refusal = env.run_failing_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b")).text
+            assert "web1 may read the value and use the other account, but it is not in this inventory" in refusal
             for _ in range(3):
                 env.run_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b"))
                 shared.stored()

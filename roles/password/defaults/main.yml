@@ -5,6 +5,7 @@ sso_apply: ""
 sso_test: ""
 sso_generate: ["password"]
 sso_accounts: []
+sso_unchecked_hosts: []
 sso_account_field: user
 sso_test_current: true
 sso_resume: false

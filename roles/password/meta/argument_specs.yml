@@ -31,6 +31,11 @@ argument_specs:
         type: list
         elements: str
         default: []
+      sso_unchecked_hosts:
+        description: With O(sso_accounts), the hosts that may read the value, and that need not answer or be in the inventory. They can be locked out.
+        type: list
+        elements: str
+        default: []
       sso_account_field:
         description: The field with the name of the account.
         type: str

@@ -22,6 +22,22 @@
 - name: Keep the plan
   ansible.builtin.set_fact:
     _sso_password_plan: "{{ __sso_password_step }}"
+    _sso_password_readers: "{{ '_password.find_readers' | holdfast.sso._decide(groups=groups, readers=__sso_password_step.readers, pki_dir=_sso_found.pki) }}"
+  vars:
+    _sso_found: >-
+      {{ '_client.checks.find_directories' | holdfast.sso._decide(name=inventory_hostname, servers=groups['sso_servers'], hostvars=hostvars,
+           own=dict(sso_control_dir=sso_control_dir | default(''), sso_pki_dir=sso_pki_dir | default(''), sso_environment=sso_environment | default(''))) }}
+
+- name: Name the readers that this run cannot ask
+  holdfast.sso.refuse:
+    heading: refused, and nothing was changed
+    reasons: "{{ _sso_password_verdict.errors }}"
+    warnings: "{{ _sso_password_verdict.warnings }}"
+  vars:
+    _sso_password_verdict: >-
+      {{ '_password.judge_readers' | holdfast.sso._decide(
+           readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked) }}
+  when: not _sso_password_discards
 
 - name: Change the password
   when: not ansible_check_mode and (_sso_password_plan.is_pending or not _sso_password_discards)

@@ -22,4 +22,5 @@
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
     reasons: >-
-      {{ '_password.delivery_errors' | holdfast.sso._decide(results=__sso_password_deliveries.results, entry=sso_entry, version=_sso_password_plan.version) }}
+      {{ '_password.delivery_errors' | holdfast.sso._decide(
+           results=__sso_password_deliveries.results | default([]), entry=sso_entry, version=_sso_password_plan.version, accepted=_sso_password_unchecked) }}

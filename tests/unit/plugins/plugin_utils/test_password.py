@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import base64
+import datetime
 import json
 import typing as t
 from pathlib import Path
@@ -14,6 +15,8 @@ from urllib.parse import quote
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils import _password
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.tests.unit.plugins.action.test_ca_action import signing_request
 
 VALUE = "it's 4 \"Xq9\" ü/Zr7Kw2mB"
 
@@ -76,10 +79,27 @@ def test_an_account_is_in_use_until_its_unit_has_restarted(state: str, versions:
 
 
 def test_a_client_that_may_read_the_application_must_answer() -> None:
-    groups, hostvars = {"sso_servers": ["m1"], "sso_clients": ["Web1", "web2"]}, {"m1": {}, "Web1": {"sso_deliveries": [1]}, "web2": {"sso_deliveries": [1]}}
-    assert _password.hosts_with_deliveries(groups=groups, readers=["certificate:web1"], hostvars=hostvars) == ["Web1"]
-    errors = _password.delivery_errors(results=[{"_sso_password_host": "Web1", "msg": "no route"}], entry="a/db", version=2)
-    assert errors[0] == "Web1 may still use the other account: no route"
+    results = [{"_sso_password_host": "Web1", "msg": "no route"}, {"_sso_password_host": "web2", "rc": 2, "stderr": "ssoctl: this host has no deliveries"}]
+    assert _password.delivery_errors(results=results, entry="a/db", version=2, accepted=["Web1"]) == []
+    errors = _password.delivery_errors(results=results, entry="a/db", version=2)
+    assert errors[:-1] == ["Web1 may still use the other account: no route"]
+
+
+@pytest.mark.parametrize(("has_copies", "absent", "programs"), [(True, ["web3"], ["alice"]), (False, ["web3", "alice"], [])])
+def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, has_copies: bool, absent: list[str], programs: list[str]) -> None:
+    if has_copies:
+        key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
+        authority = ca.load_ca(ca.create_ca_certificate(key, "e", 100, now), key)
+        certificate = ca.issue_certificate(authority, signing_request().encode(), ca.client_host_spec("web3", None), now)
+        (tmp_path / "issued").mkdir()
+        (tmp_path / "issued/1.pem").write_text(ca.certificate_to_pem(certificate))
+    groups = {"sso_servers": ["m1"], "sso_clients": ["Web1", "web2"], "all": ["m1", "Web1", "web2"]}
+    readers = _password.find_readers(groups=groups, readers=["group:a", *(f"certificate:{each}" for each in ("web1", "web3", "alice"))], pki_dir=str(tmp_path))
+    assert readers == {"hosts": ["Web1"], "absent": absent, "programs": programs}
+    assert [each.split()[0] for each in _password.judge_readers(readers=readers, has_accounts=True, accepted=[])["errors"][:-1]] == absent
+    for has_accounts, accepted in ((True, absent), (False, [])):
+        verdict = _password.judge_readers(readers=readers, has_accounts=has_accounts, accepted=accepted)
+        assert verdict["errors"] == [] and verdict["warnings"][0].endswith("web3, alice")
 
 
 def test_only_a_refusal_stops_a_change_before_the_target() -> None:
