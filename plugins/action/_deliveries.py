@@ -6,13 +6,20 @@
 
 from __future__ import annotations
 
+import shlex
 import tomllib
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import DeliveryAction, Result, render_config
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE, SSOCTL, parse_status
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
+    DeliveryAction,
+    Result,
+    list_inventory_servers,
+    render_config,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
 
 SPEC = {
@@ -21,13 +28,19 @@ SPEC = {
     "metrics_directory": {"type": "str", "default": ""},
 }
 VARIABLES = ("sso_deliveries", "sso_client_metrics_directory", "sso_client_group")
+ASK_SERVERS = """file=$(mktemp) || exit
+printf %s {config} >"$file"
+SSOD_CLIENT_CONFIG=$file {ssoctl} status --json </dev/null
+rm "$file"
+"""
 
 
-def list_addresses(config: str) -> set[str]:
+def parse_servers(config: str) -> dict[str, str]:
+    """The address of each server."""
     try:
-        return {each.get("address") for each in tomllib.loads(config).get("servers", ())}
-    except tomllib.TOMLDecodeError:
-        return set()
+        return {each["name"]: each["address"] for each in tomllib.loads(config).get("servers", ())}
+    except (tomllib.TOMLDecodeError, KeyError):
+        return {}
 
 
 class ActionModule(DeliveryAction):
@@ -36,22 +49,33 @@ class ActionModule(DeliveryAction):
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
 
+    def _make_config(self, host: Host, task_vars: dict[str, t.Any]) -> str:
+        """The inventory may be partial. So the host forgets a server only if the other servers say that it is no longer enrolled."""
+        servers = list_inventory_servers(task_vars)
+        config, known = render_config(host, servers), parse_servers(host.read(CONFIG_FILE))
+        if not (unlisted := [name for name in known if name not in {each["name"] for each in servers}]) or not servers:
+            return config
+        enrolled = (parse_status(self.run_script(ASK_SERVERS.format(config=shlex.quote(config), ssoctl=SSOCTL))) or {}).get("servers")
+        if kept := [name for name in unlisted if not enrolled or name in {each["name"] for each in enrolled}]:
+            self._display.warning(f"the inventory lacks these servers, and clients keep them while they may be enrolled: {', '.join(sorted(kept))}")
+        return render_config(host, [*servers, *({"name": name, "address": known[name]} for name in kept)])
+
     def _read(self, task_vars: dict[str, t.Any]) -> Result:
         try:
             host = self.read_host()
         except AnsibleConnectionFailure as error:
             return {"changed": False, "reachable": False, "msg": str(error)}
-        config, wanted = host.read(CONFIG_FILE), render_config(host, task_vars)
+        config, wanted = host.read(CONFIG_FILE), self._make_config(host, task_vars)
         return {
             "changed": False,
             "status": host.status,
             "is_set_up": bool(config and host.build) and (bool(host.status) or PLAN_FILE not in host.files),
-            "has_old_servers": bool(config and wanted) and list_addresses(config) != list_addresses(wanted),
+            "has_old_servers": bool(config and wanted) and parse_servers(config) != parse_servers(wanted),
         }
 
     def _apply_list(self, options: dict[str, t.Any], task_vars: dict[str, t.Any]) -> Result:
         for warning in variable_typo_warnings(task_vars, VARIABLES):
             self._display.warning(warning)
         host, texts = self.read_host(), self.render_templates(options["deliveries"] or ())
-        request = Request(options["deliveries"], texts, render_config(host, task_vars), is_list=True, metrics_directory=options["metrics_directory"])
+        request = Request(options["deliveries"], texts, self._make_config(host, task_vars), is_list=True, metrics_directory=options["metrics_directory"])
         return self.deliver(lambda _host: request, host, task_vars)

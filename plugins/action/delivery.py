@@ -10,7 +10,13 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import REFUSED, DeliveryAction, Result, render_config
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
+    REFUSED,
+    DeliveryAction,
+    Result,
+    list_inventory_servers,
+    render_config,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import DeliveryError, read_deliveries, read_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
@@ -25,8 +31,8 @@ def split_options(options: t.Mapping[str, t.Any]) -> tuple[list[object], bool]:
     state, listed = options.get("state") or "present", options.get("deliveries")
     if state not in ("present", "absent"):
         raise DeliveryError(f"state is {state}: write present or absent")
-    if listed is not None and (single or not isinstance(listed, list)):
-        raise DeliveryError("deliveries must be a list, with all other options except state in its entries")
+    if listed is not None and (single or not isinstance(listed, list) or any(isinstance(each, dict) and "state" in each for each in listed)):
+        raise DeliveryError("deliveries must be a list. Write state beside it, and all other options in its entries")
     return [single] if listed is None else list(listed), state == "absent"
 
 
@@ -49,7 +55,7 @@ class ActionModule(DeliveryAction):
         if not deliveries and not (absent and host.read(PLAN_FILE)):
             return {"changed": False, "removed": []}
         # A server without deliveries may have no list of servers, or an old one.
-        config = (render_config(host, variables) if host.is_server else "") or host.read(CONFIG_FILE)
+        config = (render_config(host, list_inventory_servers(variables)) if host.is_server else "") or host.read(CONFIG_FILE)
         if not (config and host.build):
             warning = f"{variables['inventory_hostname']}: unless an earlier task changes that, a real run is refused: {NO_CLIENT}"
             return {"changed": True, "removed": [], "warnings": [warning]} if self._task.check_mode else refusal([NO_CLIENT], REFUSED)

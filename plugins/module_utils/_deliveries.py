@@ -4,7 +4,7 @@
 
 # Note that this module util is **PRIVATE** to the collection. It can change at any time.
 
-"""The files of a host's deliveries, and what the output of `ssoctl deliver status --json` says about some of them."""
+"""What the module _deliveries and its actions share: paths, the request, and how to read `ssoctl deliver status --json`."""
 
 from __future__ import annotations
 
@@ -30,6 +30,26 @@ DROPINS, CREDENTIALS = f"{UNITS_DIRECTORY}/*.d/holdfast-credentials*.conf", f"{C
 DELIVERED_STATES = ("current", "pending", "unit-failed")
 
 
+class Request(t.NamedTuple):
+    """What the module _deliveries does. It does nothing if deliveries.json is no longer the `earlier_document`.
+
+    config     the content of client.toml, which is written in any case
+    checked    a document that must pass `ssoctl deliver check`, or an empty text
+    plan       the result of `plan_deliveries`. If it is empty, the service is removed
+    names      the deliveries that the task waits for
+    fallback   the plan with the earlier deliveries. It comes back if one of those in `changed` fails
+    """
+
+    earlier_document: str
+    config: str
+    checked: str
+    plan: t.Mapping[str, t.Any]
+    names: t.Sequence[str]
+    fallback: t.Mapping[str, t.Any]
+    changed: t.Sequence[str]
+    waits_for_units: bool
+
+
 def file_mode(path: str) -> int:
     return 0o600 if path == PLAN_FILE else 0o644
 
@@ -47,6 +67,12 @@ def delivery_errors(output: str, names: t.Collection[str]) -> list[str]:
         return [" ".join(output.split()) or "ssoctl deliver status has failed"]
     errors = [f"{each['name']}: {each['detail']}" for each in status["deliveries"] if each["name"] in names and each["state"] not in DELIVERED_STATES]
     return errors if status["is_running"] else [*errors, "the service is stopped. Next: journalctl -u holdfast-deliver"]
+
+
+def list_pending(output: str, names: t.Collection[str]) -> list[str]:
+    """What is still to come for the units of these deliveries."""
+    found = (parse_status(output) or {}).get("deliveries", ())
+    return [f"{each['name']}: {each['detail']}" for each in found if each["name"] in names and each["state"] == "pending"]
 
 
 def needs_restart(output: str, revision: str, names: t.Collection[str]) -> bool:

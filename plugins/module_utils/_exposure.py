@@ -12,15 +12,16 @@ An audit line names no version. So every version counts as seen that was written
 from __future__ import annotations
 
 import datetime
+import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodRefusal
 
-Fields = t.Dict[str, t.Any]
-
 # The clock of a server and that of the database may differ by this much (seconds).
 CLOCK_TOLERANCE = 5
 PENDING_SUFFIX = ".next"
+# Such a field says whose password a version has, even if it is masked.
+ACCOUNT_FIELD = re.compile("(?i)user|account|login")
 
 
 class Seen(t.NamedTuple):
@@ -30,50 +31,89 @@ class Seen(t.NamedTuple):
     everything: float = 0.0
 
 
+class Version(t.NamedTuple):
+    """`values` is None if the history has lost them. A version that has come back was written at two times."""
+
+    earliest: float
+    latest: float
+    values: t.Mapping[str, str] | None
+    masked: t.Sequence[str]
+
+    @property
+    def target(self) -> dict[str, str]:
+        """The values that say where the masked ones are valid."""
+        return {field: value for field, value in (self.values or {}).items() if field not in self.masked or ACCOUNT_FIELD.search(field)}
+
+
 def parse_time(text: str) -> float:
     return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
 
 
+def read_versions(api: SsodClient, application: str, name: str) -> list[Version]:
+    """The newest comes first. Raises SsodRefusal."""
+    path, versions = ("applications", application, "config", name), []
+    for each in (api.find(*path, "history") or {"versions": ()})["versions"]:
+        suffix = () if each["state"] == "current" else ("versions", str(each["version"]))
+        content = api.get(*path, *suffix, reveal="true") if each["state"] in ("current", "kept", "deleted") else {}
+        times = [parse_time(text) for text in (content.get("updated_at"), (each["written"] or {}).get("time")) if text] or [0.0]
+        versions.append(Version(min(times) - CLOCK_TOLERANCE, max(times) - CLOCK_TOLERANCE, content.get("properties"), content.get("masked", ())))
+    return versions
+
+
+def may_have_new_masks(api: SsodClient, application: str) -> bool:
+    """A field that is masked now may have been open at the time of a read. Raises SsodRefusal."""
+    page = api.get("changes", application=application, limit="1000")
+    own = [each for each in page["changes"] if each["kind"] == "application" and each["name"] == application]
+    return not any(each["action"] == "create" for each in own) or any(each["action"] != "create" and "fields" in each["fields"] for each in own)
+
+
 def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[str, Seen]) -> str:
     """`seen` is by the name of the configuration. A pending value counts together with its configuration, because it can become current."""
-    path, pending = ("applications", application, "config"), name + PENDING_SUFFIX
+    names = (name, name + PENDING_SUFFIX)
+    own, pending = (seen.get(each, Seen()) for each in names)
     try:
-        current = {each: found["properties"] for each in (name, pending) if (found := api.find(*path, each, reveal="true"))}
-        if not current:
+        current = [(api.find("applications", application, "config", each, reveal="true") or {}).get("properties", {}) for each in names]
+        if not any(current):
             return "DELETED HERE, but its target may still accept it"
-        times = {each: seen[each] for each in (name, pending) if each in seen}
-        if pending not in current and times.get(name, Seen()).everything >= max(times.get(pending, Seen())):
-            times.pop(pending, None)  # the principal has seen what became of it
-        values = [_read_seen_values(api, (*path, each), times[each]) for each in times]
+        if any(each.unmasked > each.everything for each in (own, pending)) and may_have_new_masks(api, application):
+            own, pending = (Seen(max(each), max(each)) for each in (own, pending))
+        versions = read_versions(api, application, name)
+        staged = find_seen_values(read_versions(api, application, names[1]), pending) if any(pending) else set()
     except SsodRefusal as refusal:
         return f"COUNTS AS CURRENT, because it cannot be compared: {refusal.detail}"
-    if None in values:
+    if staged is None and not current[1]:
+        # It was discarded, or became the next version.
+        activated = min((each.earliest for each in versions if each.latest + 2 * CLOCK_TOLERANCE > max(pending)), default=0.0)
+        staged, own = set(), Seen(*(max(each, activated) for each in own))
+    known = find_seen_values(versions, own)
+    if known is None or staged is None:
         return "COUNTS AS CURRENT, because the history lacks the version that was read"
-    known = set().union(*values)
-    fields = [f"{field}{' (pending)' * (each == pending)}" for each, found in current.items() for field, value in sorted(found.items()) if value in known]
-    return f"STILL CURRENT: {', '.join(fields)}" if fields else "changed since"
+    return _describe(known | staged, versions, *current)
 
 
-def _read_seen_values(api: SsodClient, path: tuple[str, ...], seen: Seen) -> set[str] | None:
+def find_seen_values(versions: t.Sequence[Version], seen: Seen) -> set[str] | None:
     """None if the newest version that the principal can have seen is gone."""
     values, open_times = set(), {each for each in seen if each}
-    for version in (api.find(*path, "history") or {"versions": ()})["versions"]:  # the newest comes first
-        content = _read_version(api, path, version)
-        # A version that has come back keeps the first of these times.
-        times = [parse_time(each) for each in (content and content["updated_at"], (version["written"] or {}).get("time")) if each]
-        earliest = min(times, default=0.0) - CLOCK_TOLERANCE
-        if content is None:
-            if any(earliest <= each for each in open_times):
+    for version in versions:
+        if version.values is None:
+            if any(version.earliest <= each for each in open_times):
                 return None
             continue
-        for field, value in content["properties"].items():
-            if (last := seen.everything if field in content["masked"] else max(seen)) > 0 and earliest <= last:
+        for field, value in version.values.items():
+            if (last := seen.everything if field in version.masked else max(seen)) > 0 and version.earliest <= last:
                 values.add(value)
-        open_times = {each for each in open_times if each < max(times) - CLOCK_TOLERANCE}
+        open_times = {each for each in open_times if each < version.latest}
     return None if open_times else values
 
 
-def _read_version(api: SsodClient, path: tuple[str, ...], version: Fields) -> Fields | None:
-    if version["state"] not in ("current", "kept", "deleted"):
-        return None
-    return api.get(*path, reveal="true") if version["state"] == "current" else api.get(*path, "versions", str(version["version"]), reveal="true")
+def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: t.Mapping[str, str], pending: t.Mapping[str, str]) -> str:
+    """A password has ended only if a later version has another one for the same target. A change of the account leaves it valid."""
+    secrets: dict[tuple[str, str], bool] = {}
+    for number, version in enumerate(versions):
+        later = [each.values for each in versions[:number] if each.values and each.target == version.target]
+        for field, value in (version.values or {}).items():
+            if field not in version.target and value in known and value not in current.values():
+                secrets[field, value] = secrets.get((field, value), False) or any(each.get(field, value) != value for each in later)
+    fields = [field + suffix for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items()) if value in known]
+    findings = {"STILL CURRENT": fields, "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({field for (field, _), ended in secrets.items() if not ended})}
+    return "; ".join(f"{label}: {', '.join(each)}" for label, each in findings.items() if each) or ("changed since" if known else "no value was shown")

@@ -20,26 +20,9 @@ description:
   - Only the role P(holdfast.sso.client#role) and M(holdfast.sso.delivery) use this module, through an action with other options. It can change
     in any release.
 options:
-  earlier_document:
-    description: The content of C(deliveries.json) from which the plan was made. If the file has changed since, the module does nothing.
+  request:
+    description: A C(Request) of the module util C(_deliveries), as JSON. It is not logged, because a template may have a secret of Ansible.
     type: str
-    required: true
-  config:
-    description: The content of C(client.toml). It is written even if the deliveries are refused.
-    type: str
-    required: true
-  checked:
-    description: A document with the deliveries that must pass C(ssoctl deliver check). Empty if there are none.
-    type: str
-    required: true
-  names:
-    description: The deliveries that the task waits for.
-    type: list
-    elements: str
-    required: true
-  plan:
-    description: The result of C(plan_deliveries). If it is empty, the service is removed.
-    type: dict
     required: true
 extends_documentation_fragment:
   - holdfast.sso._ssod.attributes
@@ -58,6 +41,11 @@ is_stale:
   type: bool
 refusals:
   description: Why the deliveries cannot work. Then they stay as they are.
+  returned: success
+  type: list
+  elements: str
+failures:
+  description: Why new or changed deliveries have failed. Then the earlier ones are back.
   returned: success
   type: list
   elements: str
@@ -80,16 +68,10 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as deliveries
 
-SPEC: dict[str, t.Any] = {
-    "earlier_document": {"type": "str", "required": True},
-    "config": {"type": "str", "required": True},
-    "checked": {"type": "str", "required": True},
-    "names": {"type": "list", "elements": "str", "required": True},
-    "plan": {"type": "dict", "required": True},
-}
+SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"
-# How long a task waits for the tasks of other runs, and for its files (seconds).
-LOCK_SECONDS, DELIVERY_SECONDS = 600, 60
+# How long a task waits for the tasks of other runs, for its files, and for their units (seconds).
+LOCK_SECONDS, DELIVERY_SECONDS, UNIT_SECONDS = 600, 60, 120
 
 
 def read_text(path: str) -> str:
@@ -156,15 +138,21 @@ class Host:
         """Returns the status."""
         for directory in plan["directories"]:
             self.make_directory(directory)
+        self.write(deliveries.PLAN_FILE, plan["document"])  # first, because a unit cannot start without a credential that it must load
         has_new_units = sum(self.write(path, content) for path, content in plan["unit_files"].items())
-        self.write(deliveries.PLAN_FILE, plan["document"])
         if self._run("systemctl", "is-enabled", deliveries.SERVICE)[0] != 0:
             self._systemctl("enable", deliveries.SERVICE)
         if has_new_units or deliveries.needs_restart(self.read_status(), plan["revision"], names):
             self._systemctl("daemon-reload")
             self._systemctl("restart", deliveries.SERVICE)
-        status = self.read_status(DELIVERY_SECONDS if names else 5)
-        self.prune(plan["kept"])  # last, because the service of the earlier deliveries could write a credential again
+        return self.read_status(DELIVERY_SECONDS if names else 5)
+
+    def wait_for_units(self, status: str, names: t.Collection[str]) -> str:
+        """Returns the status."""
+        deadline = time.monotonic() + UNIT_SECONDS
+        while deliveries.list_pending(status, names) and time.monotonic() < deadline:
+            time.sleep(2)
+            status = self.read_status(DELIVERY_SECONDS)
         return status
 
     def prune(self, kept: t.Collection[str]) -> None:
@@ -174,9 +162,14 @@ class Host:
             self.remove(*dropins)
             self._systemctl("daemon-reload")
             self.remove(*credentials)
+        for path in (*dropins, *credentials):
+            with contextlib.suppress(OSError):  # it has other files
+                os.rmdir(os.path.dirname(path))
 
-    def remove_service(self, document: str) -> None:
+    def remove_service(self) -> None:
         """The list of deliveries goes last, because it tells the next run that something is left."""
+        if not (document := read_text(deliveries.PLAN_FILE)):
+            return
         if os.path.exists(deliveries.UNIT_FILE):
             self._systemctl("disable", "--now", deliveries.SERVICE)
         self.prune(())
@@ -185,33 +178,38 @@ class Host:
         self.remove(deliveries.PLAN_FILE)
 
 
-def apply_plan(host: Host, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
     host.lock()
-    if read_text(deliveries.PLAN_FILE) != params["earlier_document"]:
+    if read_text(deliveries.PLAN_FILE) != request.earlier_document:
         return {"is_stale": True}
-    if params["config"]:
+    if request.config:
         host.make_directory(os.path.dirname(deliveries.CONFIG_FILE))
-        host.write(deliveries.CONFIG_FILE, params["config"])
-    if params["checked"] and (refusals := host.check(params["checked"])):
+        host.write(deliveries.CONFIG_FILE, request.config)
+    if request.checked and (refusals := host.check(request.checked)):
         return {"refusals": refusals}
-    if params["plan"]:
-        return {"status": host.run_service(params["plan"], params["names"])}
-    if params["earlier_document"]:
-        host.remove_service(params["earlier_document"])
-    return {}
+    plan, status, failures = request.plan, "", []
+    if plan:
+        status = host.wait_for_units(host.run_service(plan, request.names), request.changed if request.waits_for_units else ())
+        failures = deliveries.delivery_errors(status, request.changed) if request.changed else []
+    if failures:
+        # A failed entry would hold back the other files of its unit, and a missing credential would keep the unit from starting.
+        plan = request.fallback
+        status = host.run_service(plan, request.changed) if plan else ""
+    if plan:
+        host.prune(plan["kept"])  # last, because the service of the earlier deliveries could write a credential again
+    else:
+        host.remove_service()
+    return {"status": status, "failures": failures}
 
 
 def main() -> None:
     module = AnsibleModule(SPEC, supports_check_mode=True)
-    host, checked = Host(module), module.params["checked"]
+    host, request = Host(module), deliveries.Request(**json.loads(module.params["request"]))
     try:
-        if module.check_mode:
-            result = {"refusals": host.check(checked) if checked else []}
-        else:
-            result = apply_plan(host, module.params)
+        result = {"refusals": host.check(request.checked) if request.checked else []} if module.check_mode else apply_request(host, request)
     except OSError as error:
         module.fail_json(changed=host.is_changed, msg=f"{error.filename or 'a file of the deliveries'} cannot be written: {error.strerror}")
-    module.exit_json(**{"changed": host.is_changed, "is_stale": False, "refusals": [], "status": "", **result})
+    module.exit_json(**{"changed": host.is_changed, "is_stale": False, "refusals": [], "failures": [], "status": "", **result})
 
 
 if __name__ == "__main__":

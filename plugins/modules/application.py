@@ -275,6 +275,7 @@ plan:
 """
 
 import random
+import re
 import time
 import typing as t
 
@@ -321,6 +322,7 @@ APPLICATION_BODY_DEFAULTS: Fields = {"description": "", "contact": "", "administ
 OPTIONAL_APPLICATION_FIELDS = ("enabled", "type")
 # Each conflict means that another task has made its change.
 MAX_CONFLICTS = 500
+PRINCIPAL = re.compile(r"(group|user|certificate):[^*]+")
 
 
 def absent_application_view(name: str) -> Fields:
@@ -385,13 +387,17 @@ def find_application(api: SsodClient, name: str) -> Fields:
 
 
 def changes_some_users(params: t.Mapping[str, t.Any]) -> bool:
-    return params["state"] == "present" and (params["add_users"] is not None or params["remove_users"] is not None)
+    return params["add_users"] is not None or params["remove_users"] is not None
 
 
 def require_sound_user_options(before: Fields, params: t.Mapping[str, t.Any]) -> None:
     added, has_definition = params["add_users"] or [], any(params[name] is not None for name in ("fields", "enabled", "type"))
     if added != exclude_principals(added, params["remove_users"] or ()):
         raise SsodError("invalid-value", "a principal is in add_users and in remove_users", "remove it from one of them")
+    if params["state"] == "absent" and changes_some_users(params):
+        raise SsodError("invalid-value", "state: absent would delete the whole application", "to remove only some users, leave it out")
+    if wrong := [each for each in exclude_principals(params["remove_users"] or (), before.get("users", ())) if not PRINCIPAL.fullmatch(each)]:
+        raise SsodError("invalid-value", f"remove_users would remove nobody for {', '.join(wrong)}", "write each as KIND:NAME. A * is no pattern")
     if before["state"] == "absent" and changes_some_users(params) and not has_definition:
         raise SsodError("application-not-found", f"there is no application {before['name']}", "check the name, or give its fields to create it")
 

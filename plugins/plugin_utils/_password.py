@@ -79,23 +79,21 @@ def server_errors(*, results: t.Sequence[Result]) -> list[str]:
 
 
 def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str) -> dict[str, list[str]]:
-    """Sorts the certificates that may read the application. The run can ask the `hosts`, but not the `absent` hosts, nor the `programs`.
+    """Sorts the certificates that may read the application. The run asks the `hosts` of the inventory, and cannot ask the `absent` ones.
 
-    Only the control node's copies tell a host from a program. Without them, each certificate may be that of a host.
+    Only the control node's copies tell the `programs` from the hosts. Without them, each certificate may be that of a host.
     """
     names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
-    issued = read_issued(pki_dir).values()
-    ours = {*groups["sso_servers"], *groups.get("sso_clients", ())}
-    hosts = [name for name in groups["all"] if name.lower() in names and (name in ours or any(has_dns_name(each, name) for each in issued))]
-    others = [name for name in names if name not in map(str.lower, hosts)]
-    absent = [name for name in others if not issued or any(has_dns_name(each, name) for each in issued)]
-    return {"hosts": hosts, "absent": absent, "programs": [name for name in others if name not in absent]}
+    issued, ours = read_issued(pki_dir).values(), {name.lower() for name in (*groups["sso_servers"], *groups.get("sso_clients", ()))}
+    hosts = [name for name in groups["all"] if name.lower() in names]
+    programs = [name for name in names if issued and name not in ours and not any(has_dns_name(each, name) for each in issued)]
+    return {"hosts": hosts, "absent": [name for name in names if name not in (*programs, *map(str.lower, hosts))], "programs": programs}
 
 
 def judge_readers(*, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str]) -> dict[str, list[str]]:
     """The `errors` and `warnings` about the certificates from `find_readers` that the run cannot ask."""
     refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
-    unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
+    unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in (*refused, *map(str.lower, readers["hosts"]))]
     errors = [f"{name} may read the value and use the other account, but it is not in this inventory" for name in refused]
     advice = f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add -e sso_unchecked_hosts={','.join(refused)}"
     warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
@@ -112,15 +110,14 @@ def delivery_problem(*, result: Result, entry: str, version: int) -> str:
     if (status := _read_status(result)) is None:
         return "" if _has_no_deliveries(result) else _describe_silence(result)
     return "; ".join(
-        f"{each['name']} is {each['state']} at version {each['versions'][entry]}" + (f" ({each['detail']})" if each["detail"] else "")
+        f"{each['name']} is {each['state']} at version {each['versions'].get(entry, 0)}" + (f" ({each['detail']})" if each["detail"] else "")
         for each in _find_unfinished(status, entry, version)
-        if entry in each["versions"]
     )
 
 
 def delivery_errors(*, results: t.Sequence[Result], entry: str, version: int, accepted: t.Sequence[str] = ()) -> list[str]:
     """A host that is `accepted` need not answer."""
-    counted = [each for each in results if _read_status(each) or each["_sso_password_host"] not in accepted]
+    counted = [each for each in results if _read_status(each) or each["_sso_password_host"].lower() not in map(str.lower, accepted)]
     problems = {each["_sso_password_host"]: delivery_problem(result=each, entry=entry, version=version) for each in counted}
     errors = [f"{name} may still use the other account: {problem}" for name, problem in problems.items() if problem]
     advice = "Next: run this again when `holdfast.sso.status` shows them as current. To go on without a silent host, add -e sso_unchecked_hosts=HOST"
@@ -174,6 +171,11 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
             line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")
             (errors if each["state"] in LOCKED_OUT_STATES else warnings).append(line)
     return {"errors": errors and [*errors, "Next: docs/runbooks/delivery-failed.md. Do not roll the value back: the target has it"], "warnings": warnings}
+
+
+def list_stuck_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -> list[str]:
+    """Warnings from the results of `ssoctl deliver status --json` before a change."""
+    return [f"already before this change, {line}" for line in judge_deliveries(results=results, entry=entry, version=version)["errors"][:-1]]
 
 
 def hide_values(text: str, values: t.Iterable[str]) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -55,7 +55,6 @@ def test_new_role_is_predicted_and_then_delivers_beside_the_inventory(env: Envir
     env.run_playbook(SAMPLE, *options, "-e", '{"sso_deliveries": null}')
     assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE}
     assert env.ssh(HOST, "systemctl is-active invoices; tail -n 1 /etc/invoices/invoices.conf").replace("'", "") == f"active\nPASSWORD={clients.password}\n"
-    env.ssh(HOST, "ssoctl deliver retry")
     env.run_playbook(project / "reports.yml")
     assert env.ssh(HOST, "cat /etc/reports/a.conf") == f"reports {clients.password}\n"
 
@@ -73,6 +72,25 @@ def test_typo_and_partial_inventory_remove_nothing(env: Environment, clients: Bi
         assert f"{HOST} {CREDENTIAL} current" in env.run_playbook("status").text
     assert run.changes == [] and "did you mean sso_deliveries?" in run.text and "sso_deliveries is not set, so these stay" in run.text
     assert clients.status(HOST).keys() == {*LISTED, OF_SAMPLE, *OF_REPORTS}
+
+
+def test_client_keeps_an_enrolled_server_that_the_inventory_lacks(env: Environment, project: Path, write_inventory: Callable[..., Path]) -> None:
+    partial = write_inventory("partial", {}, sso_master=["m1"], web=[HOST])
+    with env.using(inventories=[*env.inventories[2:-1], partial]):
+        assert "clients keep them while they may be enrolled: m2" in env.run_playbook("site", "--limit", HOST).text
+    assert env.ssh(HOST, "grep -c '^address' /etc/ssoctl/client.toml") == "2\n"
+
+
+def test_entry_that_fails_is_taken_back_and_no_template_is_logged(env: Environment, clients: Billing, project: Path) -> None:
+    (template := project / "broken.j2").write_text("PASSWORD=@sso(billing/db/password|shell)\nPASSWORD=\n# of-the-vault {{ template_destpath }}\n")
+    entries = [{"credential": "third", "value": "billing/db/user", "unit": "invoices"}, {"template": str(template), "dest": OF_SAMPLE, "owner": "invoices"}]
+    task = {"holdfast.sso.delivery": {"deliveries": [each | {"restart": "invoices", "spread": "8s"} for each in entries]}}
+    before = env.ssh(HOST, f"cat /etc/ssoctl/deliveries.json {OF_SAMPLE}")
+    run = env.run_failing_playbook(write_play(project / "broken.yml", task))
+    assert "the host has its earlier ones again" in run.text and "invoices.service has failed" in run.text
+    assert env.ssh(HOST, f"cat /etc/ssoctl/deliveries.json {OF_SAMPLE}") == before
+    assert env.ssh(HOST, "systemctl restart invoices; find /etc/systemd/system -name 'invoices.service.d'; journalctl | grep of-the-vault", check=False) == ""
+    clients.wait_until_current(HOST)
 
 
 def test_empty_list_removes_and_names_only_its_own_entries(env: Environment, clients: Billing, project: Path) -> None:

@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
@@ -29,10 +30,13 @@ MAX_ATTEMPTS = 50
 CURABLE_REFUSALS = ("this host has no ", "--add certificate:")
 
 
-def render_config(host: Host, task_vars: t.Mapping[str, t.Any]) -> str:
-    """Empty if the inventory has no server. An SSO server uses the certificate of ssod, so that its removal revokes one key."""
-    servers = list_servers(name=task_vars["inventory_hostname"], servers=task_vars["groups"].get("sso_servers", ()), hostvars=task_vars["hostvars"])
+def render_config(host: Host, servers: t.Sequence[t.Mapping[str, str]]) -> str:
+    """Empty without a server. An SSO server uses the certificate of ssod, so that its removal revokes one key."""
     return render_file("client.toml.j2", tls="/etc/ssod/tls" if host.is_server else "/etc/ssoctl/tls", servers=servers) if servers else ""
+
+
+def list_inventory_servers(task_vars: t.Mapping[str, t.Any]) -> list[dict[str, str]]:
+    return list_servers(name=task_vars["inventory_hostname"], servers=task_vars["groups"].get("sso_servers", ()), hostvars=task_vars["hostvars"])
 
 
 class DeliveryAction(ShellAction):
@@ -47,10 +51,10 @@ class DeliveryAction(ShellAction):
         return parse_host(self.run_script(SCRIPT))
 
     def render_templates(self, deliveries: t.Iterable[Delivery]) -> dict[str, str]:
-        lookup = trust_as_template("lookup('ansible.builtin.template', _sso_template)")
-        templates = {each["template"] for each in deliveries if each["template"]}
-        texts = {path: self._templar.evaluate_expression(lookup, local_variables={"_sso_template": path}) for path in templates}
-        return {path: "" if text is None else str(text) for path, text in texts.items()}
+        """By `dest`."""
+        lookup = trust_as_template("lookup('ansible.builtin.template', _sso_entry.template, template_vars={'template_destpath': _sso_entry.dest})")
+        texts = {each["dest"]: self._templar.evaluate_expression(lookup, local_variables={"_sso_entry": each}) for each in deliveries if each["template"]}
+        return {dest: "" if text is None else str(text) for dest, text in texts.items()}
 
     def deliver(self, make_request: t.Callable[[Host], Request], host: Host, task_vars: dict[str, t.Any]) -> Result:
         for _attempt in range(MAX_ATTEMPTS):
@@ -58,7 +62,7 @@ class DeliveryAction(ShellAction):
             change = plan_change(request, host)
             if change.errors:
                 return refusal(change.errors, REFUSED)
-            done = self._apply(change, host, task_vars) if change.is_due else {"changed": False, "refusals": [], "status": host.status}
+            done = self._apply(change, host, task_vars) if change.is_due else {"changed": False, "status": host.status}
             if done.get("failed"):
                 return done
             if not done.get("is_stale"):
@@ -67,19 +71,23 @@ class DeliveryAction(ShellAction):
         return refusal(["other runs change the deliveries of this host all the time: run this again"], REFUSED)
 
     def _apply(self, change: Change, host: Host, task_vars: dict[str, t.Any]) -> Result:
-        options, is_checking = change.options, self._task.check_mode
-        if is_checking and host.read(paths.CONFIG_FILE) != options["config"]:
-            options = options | {"checked": ""}  # ssoctl would ask other servers
-        done = self._execute_module("holdfast.sso._deliveries", options, task_vars=task_vars)
+        request, is_checking = change.request, self._task.check_mode
+        if is_checking and host.read(paths.CONFIG_FILE) != request.config:
+            request = request._replace(checked="")  # ssoctl would ask other servers
+        done = self._execute_module("holdfast.sso._deliveries", {"request": json.dumps(request._asdict())}, task_vars=task_vars)
         return done | {"changed": True, "status": host.status} if is_checking and not done.get("failed") else done
 
     def _report(self, request: Request, change: Change, done: Result, host_name: str) -> Result:
-        refusals, names, warnings = done["refusals"], change.options["names"], list(change.warnings)
+        refusals, names, warnings = done.get("refusals", []), change.request.names, list(change.warnings)
         reasons = refusals[1:]  # below a heading
         if self._task.check_mode and not request.is_list and reasons and all(any(each in line for each in CURABLE_REFUSALS) for line in reasons):
             warnings += [f"unless an earlier task changes that, a real run is refused: {line}" for line in reasons]
         elif refusals:
             return refusal(refusals, REFUSED)
+        if done.get("failures"):
+            return refusal(done["failures"], "these deliveries have failed, so the host has its earlier ones again") | {"changed": True}
+        if change.request.waits_for_units and not self._task.check_mode:
+            warnings += [f"its unit may still fail: {each}" for each in paths.list_pending(done["status"], change.request.changed)]
         status = paths.parse_status(done["status"]) or {"deliveries": []}
         for each in (each for each in status["deliveries"] if each["name"] in names):
             texts = (each.get("warning"), each["state"] == "unit-failed" and each["detail"])
@@ -87,6 +95,6 @@ class DeliveryAction(ShellAction):
         result = {"changed": done["changed"], "removed": change.removed, "warnings": [f"{host_name}: {each}" for each in warnings]}
         result |= {"diff": change.diffs} if self._task.diff and change.diffs else {}
         result |= {"status": done["status"]} if request.is_list else {}
-        if change.options["plan"] and not self._task.check_mode and (errors := paths.delivery_errors(done["status"], names)):
+        if change.request.plan and not self._task.check_mode and (errors := paths.delivery_errors(done["status"], names)):
             return refusal(errors, "these deliveries have failed, and their old files stay") | result
         return result

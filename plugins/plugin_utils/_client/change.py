@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import json
 import os
 import pathlib
@@ -28,7 +29,7 @@ DEFAULT_METRICS_DIRECTORY = "/var/lib/prometheus/node-exporter"
 
 @dataclasses.dataclass(frozen=True)
 class Request:
-    """With `is_list`, `deliveries` are all of sso_deliveries, and None if that is not set. `texts` are the rendered templates, by path.
+    """With `is_list`, `deliveries` are all of sso_deliveries, and None if that is not set. `texts` are the rendered templates, by `dest`.
 
     `config` is the content of client.toml. Without a `metrics_directory`, the host keeps its own.
     """
@@ -43,20 +44,25 @@ class Request:
 
 @dataclasses.dataclass
 class Change:
-    """`options` are those of the module _deliveries. It has no work unless `is_due`. `diffs` have the form of Ansible."""
+    """`request` is for the module _deliveries, which has no work unless `is_due`. `diffs` have the form of Ansible."""
 
     errors: list[str] = dataclasses.field(default_factory=list)
+    request: paths.Request = dataclasses.field(default_factory=lambda: paths.Request("", "", "", {}, (), {}, (), False))
     warnings: list[str] = dataclasses.field(default_factory=list)
     removed: list[str] = dataclasses.field(default_factory=list)
     diffs: list[dict[str, str]] = dataclasses.field(default_factory=list)
-    options: dict[str, t.Any] = dataclasses.field(default_factory=dict)
     is_due: bool = False
 
 
-def render_file(name: str, **variables: t.Any) -> str:
+@functools.cache
+def _load_template(name: str) -> jinja2.Template:
     environment = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True, undefined=jinja2.StrictUndefined)  # noqa: S701  no HTML
     environment.filters["to_json"] = json.dumps
-    return environment.from_string((TEMPLATES / name).read_text(encoding="utf-8")).render(variables)
+    return environment.from_string((TEMPLATES / name).read_text(encoding="utf-8"))
+
+
+def render_file(name: str, **variables: t.Any) -> str:
+    return _load_template(name).render(variables)
 
 
 def plan_change(request: Request, host: Host) -> Change:
@@ -65,27 +71,36 @@ def plan_change(request: Request, host: Host) -> Change:
     except ValueError:
         return Change([f"{paths.PLAN_FILE} is damaged: delete it, and run site.yml and the roles that deliver to this host"])
     before = {each["name"]: each for each in document.get("deliveries", ())}
-    own = {each["name"]: document_entry(each, request.texts, paths.CREDENTIALS_DIRECTORY) for each in request.deliveries or ()}
+    own = {each["name"]: document_entry(each, request.texts.get(each["dest"], ""), paths.CREDENTIALS_DIRECTORY) for each in request.deliveries or ()}
     change, from_tasks = Change(), set(document.get("from_tasks", ()))
     _settle_ownership(change, request, before, own, from_tasks)
     if any(each["credential"] for each in own.values()) and 0 < host.systemd < MIN_SYSTEMD:
         change.errors.append(f"this host has systemd {host.systemd}, and a credential needs {MIN_SYSTEMD}: deliver a file instead")
     after = {name: each for name, each in (before | own).items() if name not in change.removed}
-    from_tasks = (from_tasks if request.is_list else from_tasks | own.keys()) & after.keys()
     directory = request.metrics_directory
     if directory is None:
         directory = os.path.dirname(document["metrics_file"]) if "metrics_file" in document else DEFAULT_METRICS_DIRECTORY
     config = request.config if after or not host.is_server or host.read(paths.CONFIG_FILE) else ""
 
-    def plan(entries: t.Sequence[Entry]) -> dict[str, t.Any]:
-        return _plan_service(entries, sorted(from_tasks), directory, [host.build, config]) if entries else {}
+    def plan(entries: t.Mapping[str, Entry], taken: t.Collection[str] = ()) -> dict[str, t.Any]:
+        owned = sorted(entries.keys() & {*from_tasks, *taken})
+        return _plan_service(list(entries.values()), owned, directory, [host.build, config]) if entries else {}
 
     # The credentials of a unit and of its instances share a limit.
     units = {_unit_family(each) for each in own.values() if each["credential"]}
-    checked = plan([each for name, each in after.items() if name in own or (each["credential"] and _unit_family(each) in units)])
-    change.options = {"earlier_document": host.read(paths.PLAN_FILE), "config": config, "checked": checked.get("document", ""), "names": list(own)}
-    change.options["plan"] = plan(list(after.values()))
-    change.is_due = bool(config and not host.has(paths.CONFIG_FILE, config)) or _differs(change.options["plan"], host, own)
+    checked = {name: each for name, each in after.items() if name in own or (each["credential"] and _unit_family(each) in units)}
+    taken, changed = () if request.is_list else own, [name for name, each in own.items() if each != before.get(name)]
+    change.request = paths.Request(
+        earlier_document=host.read(paths.PLAN_FILE),
+        config=config,
+        checked=plan(checked, taken).get("document", ""),
+        plan=plan(after, taken),
+        names=list(own),
+        fallback=plan(before) if changed else {},
+        changed=changed,
+        waits_for_units=not request.is_list,
+    )
+    change.is_due = bool(config and not host.has(paths.CONFIG_FILE, config)) or _differs(change.request.plan, host, own)
     texts = {paths.CONFIG_FILE: (host.read(paths.CONFIG_FILE), config)}
     texts |= {name: (_describe(before.get(name)), _describe(after.get(name))) for name in (*own, *change.removed)}
     change.diffs = [{"before_header": name, "after_header": name, "before": old, "after": new} for name, (old, new) in texts.items() if old != new]

@@ -43,7 +43,7 @@ class Deliveries:
 
 def plan_deliveries(wanted: Deliveries) -> dict[str, t.Any]:
     """`document` is the content of deliveries.json. `kept` are the credentials and drop-ins that must not be removed."""
-    entries = [*(document_entry(each, wanted.texts, wanted.credentials_directory) for each in wanted.deliveries), *wanted.entries]
+    entries = [*(document_entry(each, wanted.texts.get(each["template"], ""), wanted.credentials_directory) for each in wanted.deliveries), *wanted.entries]
     dropins: dict[str, str] = {}
     for entry in entries:
         if section := SECTIONS.get(entry["unit"].rpartition(".")[2]):
@@ -68,10 +68,10 @@ def _dropin_path(unit: str, name: str) -> str:
     return f"{UNITS_DIRECTORY}/{unit}.d/{name.replace('.conf', '_instance.conf') if is_instance else name}"
 
 
-def document_entry(delivery: Delivery, texts: t.Mapping[str, str], credentials_directory: str) -> dict[str, t.Any]:
+def document_entry(delivery: Delivery, text: str, credentials_directory: str) -> dict[str, t.Any]:
     entry: dict[str, t.Any] = {name: value for name, value in delivery.items() if name != "value"}
     if delivery["credential"]:
         value = delivery["value"] if "|" in delivery["value"] else f"{delivery['value']}|raw"
         return entry | {"template": [f"@sso({value})"], "dest": f"{credentials_directory}/{delivery['unit']}/{delivery['credential']}"}
     # An editor on Windows may add a byte order mark, which most programs on Linux refuse.
-    return entry | {"template": texts[delivery["template"]].removeprefix("\ufeff").splitlines(keepends=True)}
+    return entry | {"template": text.removeprefix("\ufeff").splitlines(keepends=True)}

@@ -14,7 +14,7 @@ import typing as t
 from xml.etree import ElementTree
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, link_address
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF, TIMED_OUT
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
     REPLACE_RUNBOOK,
     Fields,
@@ -24,6 +24,9 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey impor
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_status_input
+
+# The exit code of `timeout` for a missing program.
+NOT_FOUND = 127
 
 
 @dataclasses.dataclass(frozen=True)
@@ -78,12 +81,12 @@ def list_old_fence_requests(*, lost: t.Sequence[str], members: t.Sequence[str], 
 
 
 def old_fence_errors(*, lost: t.Sequence[str], results: t.Sequence[Fields]) -> list[str]:
-    """`results` are those of the agents, for `list_old_fence_requests`."""
+    """`results` are those of the agents, for `list_old_fence_requests`. An agent that is missing or hangs has proved nothing."""
     return [
         f"{', '.join(lost)} could still power off {each['item']['member']}, if they are only cut off or boot again: change the password of its"
         " fence device, there and in sso_fence_parameters. If those machines can never run again, add -e sso_server_is_gone=true instead"
         for each in results
-        if each["rc"] in (0, IS_OFF)
+        if each["rc"] in (0, IS_OFF, TIMED_OUT, NOT_FOUND)
     ]
 
 

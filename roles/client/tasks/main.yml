@@ -30,7 +30,7 @@
     - name: Connect this host to the servers, and deliver its secrets
       holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
         act: apply
-        deliveries: "{{ omit if lookup('ansible.builtin.vars', 'sso_deliveries', default=none) in [none, ''] else _sso_client_checked.deliveries }}"
+        deliveries: "{{ omit if lookup('ansible.builtin.vars', 'sso_deliveries', default='') in [none, ''] else _sso_client_checked.deliveries }}"
         metrics_directory: "{{ sso_client_metrics_directory }}"
       register: __sso_client_deliveries
       when: not _sso_client_is_predicting

@@ -23,4 +23,5 @@
     heading: refused, and nothing was changed
     reasons: >-
       {{ '_password.delivery_errors' | holdfast.sso._decide(
-           results=__sso_password_deliveries.results | default([]), entry=sso_entry, version=_sso_password_plan.version, accepted=_sso_password_unchecked) }}
+           results=__sso_password_deliveries.results | default([]), entry=sso_entry, version=_sso_password_plan.version,
+           accepted=_sso_password_unchecked + _sso_password_readers.programs) }}

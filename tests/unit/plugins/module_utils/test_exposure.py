@@ -14,9 +14,10 @@ from ansible_collections.holdfast.sso.plugins.module_utils._exposure import Seen
 
 
 class Api:
-    """Each configuration has a password for each hundred seconds, from 100 on. `-` has left the history. The user never changes."""
+    """Each configuration has a password for each hundred seconds, from 100 on. `-` has left the history. A capital is that of a second account."""
 
-    def __init__(self, **passwords: str) -> None:
+    def __init__(self, *, has_new_fields: bool = False, **passwords: str) -> None:
+        self._actions = ["create", "change"][: 1 + has_new_fields]
         self._passwords = {name.replace("_", "."): each for name, each in passwords.items()}
 
     def find(self, _applications: str, _application: str, _config: str, name: str, *rest: str, **_query: str) -> dict[str, t.Any] | None:
@@ -27,9 +28,12 @@ class Api:
             states = ["expired" if each == "-" else "kept" for each in passwords[:-1]] + ["current"]
             return {"versions": [{"version": number, "state": state, "written": {"time": times[number]}} for number, state in enumerate(states, 1)][::-1]}
         number = int(rest[1]) if rest else len(passwords)
-        return {"updated_at": times[number], "masked": ["password"], "properties": {"user": "same", "password": passwords[number - 1]}}
+        password = passwords[number - 1]
+        return {"updated_at": times[number], "masked": ["password"], "properties": {"user": str(password.isupper()), "password": password}}
 
-    get = find
+    def get(self, *path: str, **_query: str) -> dict[str, t.Any] | None:
+        changes = [{"kind": "application", "name": "billing", "action": each, "fields": ["fields"]} for each in self._actions]
+        return {"changes": changes} if path == ("changes",) else self.find(*path)
 
 
 @pytest.mark.parametrize(
@@ -46,6 +50,8 @@ class Api:
         ("-b", Seen(150, 150), "COUNTS AS CURRENT"),
         ("-bc", Seen(250, 250), "STILL CURRENT: user"),
         ("a", Seen(50, 50), "COUNTS AS CURRENT"),
+        ("aB", Seen(150, 150), "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT: password"),
+        ("aBc", Seen(150, 150), "STILL CURRENT: user"),
         ("", Seen(150, 150), "DELETED HERE"),
     ],
 )
@@ -53,6 +59,11 @@ def test_verdict(passwords: str, seen: Seen, verdict: str) -> None:
     assert judge_config(Api(db=passwords), "billing", "db", {"db": seen}).partition(", b")[0] == verdict
 
 
-def test_pending_value_that_was_read_counts_for_its_configuration() -> None:
-    verdict = judge_config(Api(db="ab", db_next="b"), "billing", "db", {"db.next": Seen(150, 150)})
-    assert verdict.startswith("STILL CURRENT: password, user, password (pending)")
+@pytest.mark.parametrize("pending", ["b", ""])
+def test_pending_value_that_was_read_counts_for_its_configuration(pending: str) -> None:
+    verdict = judge_config(Api(db="ab", db_next=pending), "billing", "db", {"db.next": Seen(150, 150), "db": Seen(160, 160)})
+    assert verdict.startswith("STILL CURRENT: password, user")
+
+
+def test_field_that_may_have_been_masked_later_counts_as_read() -> None:
+    assert judge_config(Api(db="a", has_new_fields=True), "billing", "db", {"db": Seen(150, 0)}) == "STILL CURRENT: password, user"

@@ -186,3 +186,9 @@ def test_added_and_removed_users_leave_the_others(rig: Rig, ssod: FakeSsod) -> N
 
 def test_users_are_not_added_to_a_misspelt_application(rig: Rig) -> None:
     assert "there is no application payrol" in rig.run("application", name="payrol", add_users=["certificate:web1"])["msg"]
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize("options", [{"remove_users": ["web1"]}, {"remove_users": ["certificate:*"]}, {"remove_users": ["user:a"], "state": "absent"}])
+def test_removal_that_would_do_something_else_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
+    assert (rig.run("application", name="payroll", **options)["problem"], ssod.write_requests()) == ("invalid-value", [])

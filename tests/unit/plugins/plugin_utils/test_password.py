@@ -78,6 +78,13 @@ def test_an_account_is_in_use_until_its_unit_has_restarted(state: str, versions:
     assert bool(_password.delivery_problem(result={"stdout": json.dumps(status)}, entry="a/db", version=2)) == is_waiting
 
 
+def test_delivery_that_has_never_worked_counts_too() -> None:
+    status = {"deliveries": [{"name": "/etc/a", "state": "failed", "versions": {}, "newest": {"a/db": 2}, "detail": ""}]}
+    result = {"_sso_password_host": "web1", "stdout": json.dumps(status)}
+    assert _password.delivery_problem(result=result, entry="a/db", version=2) == "/etc/a is failed at version 0"
+    assert _password.list_stuck_deliveries(results=[result], entry="a/db", version=2) == ["already before this change, web1: /etc/a is failed"]
+
+
 def test_a_client_that_may_read_the_application_must_answer() -> None:
     results = [{"_sso_password_host": "Web1", "msg": "no route"}, {"_sso_password_host": "web2", "rc": 2, "stderr": "ssoctl: this host has no deliveries"}]
     assert _password.delivery_errors(results=results, entry="a/db", version=2, accepted=["Web1"]) == []

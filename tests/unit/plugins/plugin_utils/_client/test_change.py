@@ -28,7 +28,7 @@ def request(names: str | None, field: str = "password", **options: t.Any) -> Req
 def apply(*requests: Request, state: str = "current") -> Host:
     host = Host(build="1", is_enabled=True)
     for each in requests:
-        plan = plan_change(each, host).options["plan"]
+        plan = plan_change(each, host).request.plan
         files = {paths.CONFIG_FILE: each.config} | (plan and {paths.PLAN_FILE: plan["document"], **plan["unit_files"]})
         deliveries = [{"name": entry["name"], "state": state, "detail": ""} for entry in json.loads(plan["document"])["deliveries"]] if plan else []
         status = json.dumps({"revision": plan.get("revision"), "is_running": True, "deliveries": deliveries})
@@ -74,10 +74,16 @@ def test_failed_delivery_concerns_only_its_own_task() -> None:
     assert [plan_change(each, host).is_due for each in (FIRST, request(None, is_list=True))] == [True, False]
 
 
+def test_fallback_has_the_earlier_deliveries_with_their_owners() -> None:
+    host = apply(LIST, FIRST)
+    planned = plan_change(request("ad", "user"), host).request
+    assert (planned.changed, planned.fallback["document"]) == (["u.service:a", "u.service:d"], host.read(paths.PLAN_FILE))
+
+
 def test_new_servers_restart_the_service_even_without_the_list() -> None:
     host = apply(FIRST)
     change = plan_change(dataclasses.replace(request(None, is_list=True), config="others"), host)
-    assert change.is_due and change.options["plan"]["revision"] != host.read_document()["revision"]
+    assert change.is_due and change.request.plan["revision"] != host.read_document()["revision"]
 
 
 @pytest.mark.parametrize(

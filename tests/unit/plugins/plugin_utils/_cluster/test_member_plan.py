@@ -193,4 +193,4 @@ def test_one_host_tries_the_fence_password_of_a_cluster_with_the_lost_members(no
     requests = list_old_fence_requests(lost=["b", "c"], members=list("ade"), hostvars=hostvars)
     assert [each["asker"] for each in requests if "password=p&\n" in each["input"]] == askers
     refused = [code for code in (0, 1, 2, 124) if old_fence_errors(lost=["b"], results=[{"item": each, "rc": code} for each in requests])]
-    assert refused == ([0, 2] if askers else [])
+    assert refused == ([0, 2, 124] if askers else [])
