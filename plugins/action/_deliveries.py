@@ -69,6 +69,7 @@ class ActionModule(DeliveryAction):
         return {
             "changed": False,
             "status": host.status,
+            "has_deliveries": PLAN_FILE in host.files,
             "is_set_up": bool(config and host.build) and (bool(host.status) or PLAN_FILE not in host.files),
             "has_old_servers": bool(config and wanted) and parse_servers(config) != parse_servers(wanted),
         }

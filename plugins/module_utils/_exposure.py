@@ -20,8 +20,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClie
 # The clock of a server and that of the database may differ by this much (seconds).
 CLOCK_TOLERANCE = 5
 PENDING_SUFFIX = ".next"
-# Such a field says whose password a version has, even if it is masked.
-ACCOUNT_FIELD = re.compile("(?i)user|account|login")
+# Any other field may say where, or for whom, a password is valid.
+SECRET_FIELD = re.compile("(?i)pass|pw|secret|token|key|cert")
 
 
 class Seen(t.NamedTuple):
@@ -39,10 +39,8 @@ class Version(t.NamedTuple):
     values: t.Mapping[str, str] | None
     masked: t.Sequence[str]
 
-    @property
-    def target(self) -> dict[str, str]:
-        """The values that say where the masked ones are valid."""
-        return {field: value for field, value in (self.values or {}).items() if field not in self.masked or ACCOUNT_FIELD.search(field)}
+    def find_target(self, secret: str) -> dict[str, str]:
+        return {field: value for field, value in (self.values or {}).items() if field != secret and not SECRET_FIELD.search(field)}
 
 
 def parse_time(text: str) -> float:
@@ -110,10 +108,11 @@ def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: 
     """A password has ended only if a later version has another one for the same target. A change of the account leaves it valid."""
     secrets: dict[tuple[str, str], bool] = {}
     for number, version in enumerate(versions):
-        later = [each.values for each in versions[:number] if each.values and each.target == version.target]
         for field, value in (version.values or {}).items():
-            if field not in version.target and value in known and value not in current.values():
-                secrets[field, value] = secrets.get((field, value), False) or any(each.get(field, value) != value for each in later)
+            if (field in version.masked or SECRET_FIELD.search(field)) and value in known and value not in current.values():
+                later = (each for each in versions[:number] if field in (each.values or ()))
+                # Only its last use counts, which comes first here.
+                secrets.setdefault((field, value), any(each.find_target(field) == version.find_target(field) for each in later))
     fields = [field + suffix for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items()) if value in known]
     findings = {"STILL CURRENT": fields, "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({field for (field, _), ended in secrets.items() if not ended})}
     return "; ".join(f"{label}: {', '.join(each)}" for label, each in findings.items() if each) or ("changed since" if known else "no value was shown")

@@ -89,7 +89,13 @@ class Host:
         return self._module.run_command(list(command), expand_user_and_vars=False, **options)
 
     def _systemctl(self, *arguments: str) -> None:
-        self._run("systemctl", *arguments, check_rc=True)
+        self._change("systemctl", *arguments)
+
+    def _change(self, *command: str) -> None:
+        """Raises OSError."""
+        code, _output, errors = self._run(*command)
+        if code != 0:
+            raise OSError(f"`{' '.join(command)}` has failed: {' '.join(errors.split())}")
         self.is_changed = True
 
     def lock(self) -> None:
@@ -103,8 +109,7 @@ class Host:
 
     def make_directory(self, path: str) -> None:
         if not os.path.exists(path):
-            self._run("install", "--directory", "--mode", "0755", path, check_rc=True)
-            self.is_changed = True
+            self._change("install", "--directory", "--mode", "0755", path)
 
     def write(self, path: str, content: str) -> bool:
         mode = deliveries.file_mode(path)
@@ -147,6 +152,12 @@ class Host:
             self._systemctl("restart", deliveries.SERVICE)
         return self.read_status(DELIVERY_SECONDS if names else 5)
 
+    def use_servers(self, config: str) -> None:
+        """The service gets them at once, even if the rest of the request is refused."""
+        self.make_directory(os.path.dirname(deliveries.CONFIG_FILE))
+        if self.write(deliveries.CONFIG_FILE, config):
+            self._run("systemctl", "try-restart", deliveries.SERVICE)
+
     def wait_for_units(self, status: str, names: t.Collection[str]) -> str:
         """Returns the status."""
         deadline = time.monotonic() + UNIT_SECONDS
@@ -178,19 +189,30 @@ class Host:
         self.remove(deliveries.PLAN_FILE)
 
 
+def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str]]:
+    """The status, and why the earlier deliveries must come back."""
+    if not request.changed:
+        return host.run_service(request.plan, request.names), []
+    try:
+        status = host.run_service(request.plan, request.names)
+    except OSError as error:
+        return "", [str(error)]
+    # The fallback would drop a restart that is still to come.
+    if request.waits_for_units or deliveries.delivery_errors(status, request.changed):
+        status = host.wait_for_units(status, request.changed)
+    return status, deliveries.delivery_errors(status, request.changed)
+
+
 def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
     host.lock()
     if read_text(deliveries.PLAN_FILE) != request.earlier_document:
         return {"is_stale": True}
     if request.config:
-        host.make_directory(os.path.dirname(deliveries.CONFIG_FILE))
-        host.write(deliveries.CONFIG_FILE, request.config)
+        host.use_servers(request.config)
     if request.checked and (refusals := host.check(request.checked)):
         return {"refusals": refusals}
-    plan, status, failures = request.plan, "", []
-    if plan:
-        status = host.wait_for_units(host.run_service(plan, request.names), request.changed if request.waits_for_units else ())
-        failures = deliveries.delivery_errors(status, request.changed) if request.changed else []
+    plan = request.plan
+    status, failures = try_plan(host, request) if plan else ("", [])
     if failures:
         # A failed entry would hold back the other files of its unit, and a missing credential would keep the unit from starting.
         plan = request.fallback
@@ -208,7 +230,7 @@ def main() -> None:
     try:
         result = {"refusals": host.check(request.checked) if request.checked else []} if module.check_mode else apply_request(host, request)
     except OSError as error:
-        module.fail_json(changed=host.is_changed, msg=f"{error.filename or 'a file of the deliveries'} cannot be written: {error.strerror}")
+        module.fail_json(changed=host.is_changed, msg=f"the deliveries cannot be installed: {error}")
     module.exit_json(**{"changed": host.is_changed, "is_stale": False, "refusals": [], "failures": [], "status": "", **result})
 
 

@@ -134,7 +134,7 @@ def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]
         elif each.get("rc") != 0 and not _has_no_deliveries(each):
             reason = "it has an earlier release" if "--pending" in "".join(lines) else _describe_silence(each)
             warnings.append(f"{host} cannot say whether the new value of {entry} fits into its deliveries: {reason}")
-    advice = "Next: correct the template, run site.yml, and run this with -e sso_resume=true. To discard the value, also add -e sso_discard=true"
+    advice = "Next: correct the template, deliver it, and run this with -e sso_resume=true. To discard the value, also add -e sso_discard=true"
     return {"errors": errors and [*errors, advice], "warnings": warnings}
 
 

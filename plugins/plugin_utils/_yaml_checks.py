@@ -116,7 +116,8 @@ def variable_typo_warnings(variables: t.Iterable[str], known: t.Collection[str])
     """A warning for each variable whose name is close to one of ours. This is not an error, because people may have variables of their own."""
     warnings = []
     for name in variables:
-        nearest = difflib.get_close_matches(name, known, 1, 0.84) if name.startswith("sso_") and name not in known else []
+        cutoff = 0.8 if name.startswith("sso_deliv") else 0.9  # sso_delivery and sso_deliverys are further away than most typos
+        nearest = difflib.get_close_matches(name, known, 1, cutoff) if name.startswith("sso_") and name not in known else []
         warnings += [f"no role uses the variable {name}: did you mean {each}?" for each in nearest]
     return warnings
 

@@ -83,9 +83,11 @@ class DeliveryAction(ShellAction):
         if self._task.check_mode and not request.is_list and reasons and all(any(each in line for each in CURABLE_REFUSALS) for line in reasons):
             warnings += [f"unless an earlier task changes that, a real run is refused: {line}" for line in reasons]
         elif refusals:
-            return refusal(refusals, REFUSED)
+            return refusal(refusals, REFUSED) | {"changed": done["changed"] and not self._task.check_mode}
         if done.get("failures"):
-            return refusal(done["failures"], "these deliveries have failed, so the host has its earlier ones again") | {"changed": True}
+            others = [name for name in change.request.changed if not any(each.startswith(f"{name}: ") for each in done["failures"])]
+            notes = [f"{name} is taken back too. If it is new, its file may be there, and gets no changes" for name in others]
+            return refusal([*done["failures"], *notes], "these deliveries have failed, so the host has its earlier ones again") | {"changed": True}
         if change.request.waits_for_units and not self._task.check_mode:
             warnings += [f"its unit may still fail: {each}" for each in paths.list_pending(done["status"], change.request.changed)]
         status = paths.parse_status(done["status"]) or {"deliveries": []}

@@ -70,7 +70,7 @@ def plan_change(request: Request, host: Host) -> Change:
         document = host.read_document()
     except ValueError:
         return Change([f"{paths.PLAN_FILE} is damaged: delete it, and run site.yml and the roles that deliver to this host"])
-    before = {each["name"]: each for each in document.get("deliveries", ())}
+    before = {each["name"]: _with_defaults(each) for each in document.get("deliveries", ())}
     own = {each["name"]: document_entry(each, request.texts.get(each["dest"], ""), paths.CREDENTIALS_DIRECTORY) for each in request.deliveries or ()}
     change, from_tasks = Change(), set(document.get("from_tasks", ()))
     _settle_ownership(change, request, before, own, from_tasks)
@@ -84,19 +84,22 @@ def plan_change(request: Request, host: Host) -> Change:
 
     def plan(entries: t.Mapping[str, Entry], taken: t.Collection[str] = ()) -> dict[str, t.Any]:
         owned = sorted(entries.keys() & {*from_tasks, *taken})
-        return _plan_service(list(entries.values()), owned, directory, [host.build, config]) if entries else {}
+        return _plan_service(list(entries.values()), owned, directory, [host.build, config])
 
     # The credentials of a unit and of its instances share a limit.
     units = {_unit_family(each) for each in own.values() if each["credential"]}
     checked = {name: each for name, each in after.items() if name in own or (each["credential"] and _unit_family(each) in units)}
-    taken, changed = () if request.is_list else own, [name for name, each in own.items() if each != before.get(name)]
+    # A run that was killed may have left an entry that has never worked.
+    unproven = [each["name"] for each in (paths.parse_status(host.status) or {}).get("deliveries", ()) if each["state"] == "failed" and not each["versions"]]
+    proven = {name: each for name, each in before.items() if name not in own or name not in unproven}
+    taken, changed = () if request.is_list else own, [name for name, each in own.items() if each != proven.get(name)]
     change.request = paths.Request(
         earlier_document=host.read(paths.PLAN_FILE),
         config=config,
-        checked=plan(checked, taken).get("document", ""),
-        plan=plan(after, taken),
+        checked=plan(checked, taken)["document"] if after else "",  # even without entries, because an old ssoctl refuses the document
+        plan=plan(after, taken) if after else {},
         names=list(own),
-        fallback=plan(before) if changed else {},
+        fallback=plan(proven) if changed and proven else {},
         changed=changed,
         waits_for_units=not request.is_list,
     )
@@ -105,6 +108,13 @@ def plan_change(request: Request, host: Host) -> Change:
     texts |= {name: (_describe(before.get(name)), _describe(after.get(name))) for name in (*own, *change.removed)}
     change.diffs = [{"before_header": name, "after_header": name, "before": old, "after": new} for name, (old, new) in texts.items() if old != new]
     return change
+
+
+def _with_defaults(entry: Entry) -> Entry:
+    """Release 0.3.0 has written fewer keys."""
+    defaults = {"settle": 15, "revert": True}
+    action = entry["action"] and entry["action"] | {key: entry["action"].get(key, value) for key, value in defaults.items()}
+    return entry | {"check": entry.get("check", []), "action": action}
 
 
 def _settle_ownership(change: Change, request: Request, before: t.Mapping[str, Entry], own: t.Mapping[str, Entry], from_tasks: t.Collection[str]) -> None:

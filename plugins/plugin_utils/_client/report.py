@@ -42,7 +42,7 @@ def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple
     """A state that needs attention is in upper case. An SSO server without deliveries has no row."""
     probe, result = (variables.get(each, {}) for each in RESULTS)
     is_expected = "sso_servers" not in variables.get("group_names", ()) or _lists_deliveries(variables)
-    if not (probe or result) or not (is_expected or result.get("status") or (probe and has_failed)):
+    if not (probe or result) or not (is_expected or result.get("status") or result.get("has_deliveries") or (probe and has_failed)):
         return []
     if any(not each.get("reachable", True) or "timedout" in each for each in (probe, result)):
         return [("-", "NO ANSWER", "-", "it was left as it is. When it is back, run this again")]

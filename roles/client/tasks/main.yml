@@ -3,12 +3,20 @@
 - name: Read the state of this host
   ansible.builtin.import_tasks: probe.yml
 
+- name: Refuse what cannot work
+  ansible.builtin.import_tasks: preflight.yml
+  when: _sso_client_answers
+
+# With --limit, no earlier play may have run. The task has no condition, because Ansible would check that only for the first host.
+- name: Refuse to continue while another run changes the environment
+  holdfast.sso.environment_lock:
+    control_dir: "{{ _sso_client_directories.control }}"
+    pki_dir: "{{ _sso_client_directories.pki }}"
+  run_once: true
+
 - name: Set this host up
   when: _sso_client_answers
   block:
-    - name: Refuse what cannot work
-      ansible.builtin.import_tasks: preflight.yml
-
     - name: Install ssoctl
       ansible.builtin.include_role:
         name: holdfast.sso.server

@@ -26,10 +26,3 @@
     heading: refused, and nothing was changed on this host
     reasons: "{{ _sso_client_checked.errors }}"
   when: _sso_client_checked.errors is truthy
-
-# With --limit, no earlier play may have run.
-- name: Refuse to continue while another run changes the environment
-  holdfast.sso.environment_lock:
-    control_dir: "{{ _sso_client_directories.control }}"
-    pki_dir: "{{ _sso_client_directories.pki }}"
-  run_once: true

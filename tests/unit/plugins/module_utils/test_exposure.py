@@ -51,6 +51,7 @@ class Api:
         ("-bc", Seen(250, 250), "STILL CURRENT: user"),
         ("a", Seen(50, 50), "COUNTS AS CURRENT"),
         ("aB", Seen(150, 150), "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT: password"),
+        ("axaB", Seen(150, 150), "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT: password"),
         ("aBc", Seen(150, 150), "STILL CURRENT: user"),
         ("", Seen(150, 150), "DELETED HERE"),
     ],

@@ -167,4 +167,4 @@ def test_every_playbook_takes_the_lock_except_those_for_incidents_and_those_that
     texts = {path.stem: path.read_text() for path in (pathlib.Path(__file__).parents[4] / "playbooks").glob("*.yml")}
     free = {name for name, text in texts.items() if "import_playbook: control_node.yml" not in text and "tasks_from: lock" not in text}
     free -= {"control_node", "rotate_ca_step", "change_password"}  # the claim of the pending value is the lock of the last one
-    assert free == {"status", "promote_master", "answer_lost_master", "drill", "export_store", "issue_certificate"}
+    assert free == {"status", "promote_master", "answer_lost_master", "drill", "export_store", "exposure", "issue_certificate"}

@@ -30,7 +30,8 @@ def apply(*requests: Request, state: str = "current") -> Host:
     for each in requests:
         plan = plan_change(each, host).request.plan
         files = {paths.CONFIG_FILE: each.config} | (plan and {paths.PLAN_FILE: plan["document"], **plan["unit_files"]})
-        deliveries = [{"name": entry["name"], "state": state, "detail": ""} for entry in json.loads(plan["document"])["deliveries"]] if plan else []
+        entries = json.loads(plan["document"])["deliveries"] if plan else []
+        deliveries = [{"name": entry["name"], "state": state, "detail": "", "versions": {}} for entry in entries]
         status = json.dumps({"revision": plan.get("revision"), "is_running": True, "deliveries": deliveries})
         host = dataclasses.replace(host, files={path: (f"{paths.file_mode(path):o}:0", text) for path, text in files.items()}, status=status)
     return host
@@ -78,6 +79,19 @@ def test_fallback_has_the_earlier_deliveries_with_their_owners() -> None:
     host = apply(LIST, FIRST)
     planned = plan_change(request("ad", "user"), host).request
     assert (planned.changed, planned.fallback["document"]) == (["u.service:a", "u.service:d"], host.read(paths.PLAN_FILE))
+
+
+def test_entry_that_has_never_worked_is_not_in_the_fallback() -> None:
+    planned = plan_change(FIRST, apply(FIRST, state="failed")).request
+    assert (planned.changed, planned.fallback) == (["u.service:c"], {})
+
+
+def test_entries_of_the_previous_release_are_no_change_and_its_ssoctl_gets_to_refuse_a_removal() -> None:
+    document = apply(LIST).read_document()
+    document["deliveries"] = [{key: value for key, value in each.items() if key != "check"} for each in document["deliveries"]]
+    host = Host(build="1", files={paths.PLAN_FILE: ("600:0", json.dumps(document))})
+    assert plan_change(LIST, host).request.changed == []
+    assert json.loads(plan_change(request("", absent=["u.service:a"]), host).request.checked)["deliveries"] == []
 
 
 def test_new_servers_restart_the_service_even_without_the_list() -> None:
