@@ -108,8 +108,8 @@ EXAMPLES = r"""
 - name: A certificate and its key change together
   holdfast.sso.delivery:
     deliveries:
-      - {template: site.pem.j2, dest: /etc/nginx/tls/site.pem, reload: nginx.service, check: nginx -t}
-      - {template: site.key.j2, dest: /etc/nginx/tls/site.key, reload: nginx.service}
+      - {template: site.pem.j2, dest: /etc/billing/site.pem, restart: billing.service}
+      - {template: site.key.j2, dest: /etc/billing/site.key, restart: billing.service}
   become: true
 
 - name: The unit no longer gets its credential

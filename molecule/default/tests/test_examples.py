@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import secrets
 import textwrap
@@ -42,6 +43,8 @@ def run_examples(env: Environment, leak_search: LeakSearch, tmp_path_factory: py
     """Provides the files and groups that the examples expect from their reader. The function takes modules and variables."""
     playbook = tmp_path_factory.mktemp("examples") / "examples.yml"
     playbook.with_name("id_ed25519").write_text("a key\n", encoding="utf-8")
+    for name in ("app.conf.j2", "site.pem.j2", "site.key.j2"):
+        playbook.with_name(name).write_text("@sso(payroll/gateway/host|raw)\n", encoding="utf-8")
     passphrase = leak_search.secrets["the examples' passphrase"] = secrets.token_hex(16).encode()
     env.ssh("sso1", "umask 077; cat >/root/backup-passphrase", stdin=passphrase)
     env.ssh("sso1", "for group in payroll payroll-admins security; do groupadd --force $group; done")
@@ -58,7 +61,7 @@ def run_examples(env: Environment, leak_search: LeakSearch, tmp_path_factory: py
 
 def test_no_public_module_is_left_out() -> None:
     public = {page.name.removesuffix("_module.rst") for page in (PROJECT / "docs/reference/collection").glob("*_module.rst")}
-    assert public == {*SECRET, *DATA, *READERS, *HISTORY, *SERVERS}
+    assert public == {*SECRET, *DATA, *READERS, *HISTORY, *SERVERS, "delivery"}
 
 
 def test_backups_of_the_examples_and_the_role_leave_each_other_alone(env: Environment, run_examples: RunExamples, play_with_roles: Path) -> None:
@@ -96,6 +99,18 @@ def test_examples_undo_a_bad_run(env: Environment, run_examples: RunExamples) ->
     env.api("sso1", "DELETE", "/v1/applications/tax-office/mappings/user:alice")
     assert run_examples(*HISTORY, bad_run_began=began).changed == 4
     assert env.api("sso1", "GET", GATEWAY)["properties"]["host"] == "third"
+
+
+def test_examples_deliver_to_a_server_until_they_are_removed(env: Environment, run_examples: RunExamples, tmp_path: Path) -> None:
+    env.ssh("sso1", "useradd --system billing; cat >/etc/systemd/system/billing.service", stdin=b"[Service]\nExecStart=sleep infinity\n")
+    env.ssh("sso1", "ssoctl application users payroll --add certificate:sso1")
+    assert [run_examples("delivery").changed for _ in range(2)] == [2, 0]
+    assert env.ssh("sso1", "cat /etc/billing/*") == "third\n" * 3
+    assert "sso1 /etc/billing/site.key current" in env.run_playbook("status").text
+    removal = {"deliveries": [{"dest": f"/etc/billing/{name}"} for name in ("app.conf", "site.pem", "site.key")], "state": "absent"}
+    (playbook := tmp_path / "removal.yml").write_text(json.dumps([{"hosts": "sso1", "become": True, "tasks": [{"holdfast.sso.delivery": removal}]}]))
+    env.run_playbook(playbook)
+    assert env.ssh("sso1", "ls /etc/ssoctl /etc/systemd/system/holdfast-deliver*", check=False) == "/etc/ssoctl:\nclient.toml\n"
 
 
 def test_examples_activate_the_master_and_enrol_a_standby(env: Environment, run_examples: RunExamples) -> None:
