@@ -1,7 +1,8 @@
 ---
 minor_changes:
   - remove_server - takes a member out of a cluster that Holdfast manages, without fencing. ``site.yml`` adds the new one.
-  - rebuild_cluster - this new playbook forms a new cluster from the last member, if most are gone for good.
+  - rebuild_cluster - this new playbook forms a new cluster from the last member, if most are gone for good. It refuses while the lost members
+    could still fence that member.
   - status and ssoctl - ``status.yml``, ``ssoctl status`` and ``ssoctl check-health`` warn if the cluster would not fail over.
   - cluster - a member that boots starts Pacemaker only with a quorum, and not at all if it was removed meanwhile.
 bugfixes:

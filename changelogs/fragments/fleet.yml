@@ -7,6 +7,8 @@ breaking_changes:
   - client - if ``sso_deliveries`` is not set, its earlier entries stay, with a warning. Write ``[]`` to remove them.
   - change_password - with two accounts, it refuses if a host may read the value, and does not answer or is not in the inventory. That host could
     be locked out. ``sso_unchecked_hosts`` accepts it.
+  - client - if a new or changed entry of ``sso_deliveries`` fails on the host, the host gets its earlier entries back. The failed one held back
+    the other files of its unit.
 security_fixes:
   - docs - the guide for ansible-vault put staging and production into one application. Each of its users can read all its configurations.
 minor_changes:
@@ -17,5 +19,6 @@ minor_changes:
 bugfixes:
   - status - shows the deliveries that a host has, whatever its variables are, and names a client whose list of servers is old.
   - playbooks - those that change the servers name the clients that they have not updated.
+  - client - keeps a server that is still enrolled, even if the inventory lacks it.
   - change_password - asks each host that may read the value, even without ``sso_deliveries``.
   - client - ``sso_control_dir`` may use ``inventory_dir`` although the clients come from a second inventory.

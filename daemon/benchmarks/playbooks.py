@@ -88,8 +88,8 @@ def make_clients(found: Environment, template: Path) -> Run:
     """Give each client one delivery."""
     found.run_playbook("site", "--limit", "sso1")
     application = {"enabled": True, "users": [f"certificate:{each}" for each in CLIENTS], "fields": [{"name": "password"}]}
-    found.api("sso1", "PUT", "/v1/applications/app", application)
-    found.api("sso1", "PUT", "/v1/applications/app/config/db", {"properties": {"password": "p"}})
+    found.ssh("sso1", "ssoctl application put app -", stdin=json.dumps(application).encode())
+    found.ssh("sso1", "ssoctl config put app db --ask password", stdin=b"p\n")
     variables = {"sso_deliveries": [{"template": str(template), "dest": "/etc/app/listed"}]}
     (inventory := found.state / "deliveries.json").write_text(json.dumps({"sso_clients": {"vars": variables}}))
     found.inventories.append(inventory)
