@@ -114,5 +114,5 @@ def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: 
                 # Only its last use counts, which comes first here.
                 secrets.setdefault((field, value), any(each.find_target(field) == version.find_target(field) for each in later))
     fields = [field + suffix for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items()) if value in known]
-    findings = {"STILL CURRENT": fields, "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({field for (field, _), ended in secrets.items() if not ended})}
+    findings = {"STILL CURRENT": fields, "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({key[0] for key, ended in secrets.items() if not ended})}
     return "; ".join(f"{label}: {', '.join(each)}" for label, each in findings.items() if each) or ("changed since" if known else "no value was shown")

@@ -71,7 +71,9 @@ from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"
 # How long a task waits for the tasks of other runs, for its files, and for their units (seconds).
-LOCK_SECONDS, DELIVERY_SECONDS, UNIT_SECONDS = 600, 60, 120
+LOCK_SECONDS = 600
+DELIVERY_SECONDS = 60
+UNIT_SECONDS = 120
 
 
 def read_text(path: str) -> str:
