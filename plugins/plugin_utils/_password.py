@@ -81,12 +81,13 @@ def server_errors(*, results: t.Sequence[Result]) -> list[str]:
 def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str) -> dict[str, list[str]]:
     """Sorts the certificates that may read the application. The run asks the `hosts` of the inventory, and cannot ask the `absent` ones.
 
-    Only the control node's copies tell the `programs` from the hosts. Without them, each certificate may be that of a host.
+    Only the control node's copies tell the `programs` from the hosts. If that of a known host is missing, each certificate may be a host's.
     """
     names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
     issued, ours = read_issued(pki_dir).values(), {name.lower() for name in (*groups["sso_servers"], *groups.get("sso_clients", ()))}
     hosts = [name for name in groups["all"] if name.lower() in names]
-    programs = [name for name in names if issued and name not in ours and not any(has_dns_name(each, name) for each in issued)]
+    uncopied = [name for name in dict.fromkeys([*names, *map(str.lower, groups["sso_servers"])]) if not any(has_dns_name(each, name) for each in issued)]
+    programs = uncopied if ours.isdisjoint(uncopied) else []
     return {"hosts": hosts, "absent": [name for name in names if name not in (*programs, *map(str.lower, hosts))], "programs": programs}
 
 
