@@ -106,7 +106,7 @@ class Host:
         while time.monotonic() < deadline:
             with contextlib.suppress(BlockingIOError):
                 return fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            time.sleep(0.1)
+            time.sleep(0.1)  # flock has no time limit of its own
         return self._module.fail_json(msg=f"another run has changed the deliveries of this host for {LOCK_SECONDS} s: run this again when it has ended")
 
     def make_directory(self, path: str) -> None:
@@ -164,7 +164,7 @@ class Host:
         """Returns the status."""
         deadline = time.monotonic() + UNIT_SECONDS
         while deliveries.list_pending(status, names) and time.monotonic() < deadline:
-            time.sleep(2)
+            time.sleep(2)  # the service announces no change, and each poll starts ssoctl
             status = self.read_status(DELIVERY_SECONDS)
         return status
 

@@ -73,7 +73,7 @@ def plan_change(request: Request, host: Host) -> Change:
     before = {each["name"]: _with_defaults(each) for each in document.get("deliveries", ())}
     own = {each["name"]: document_entry(each, request.texts.get(each["dest"], ""), paths.CREDENTIALS_DIRECTORY) for each in request.deliveries or ()}
     change, from_tasks = Change(), set(document.get("from_tasks", ()))
-    _settle_ownership(change, request, before, own, from_tasks)
+    _plan_removals_and_conflicts(change, request, before, own, from_tasks)
     if any(each["credential"] for each in own.values()) and 0 < host.systemd < MIN_SYSTEMD:
         change.errors.append(f"this host has systemd {host.systemd}, and a credential needs {MIN_SYSTEMD}: deliver a file instead")
     after = {name: each for name, each in (before | own).items() if name not in change.removed}
@@ -117,7 +117,9 @@ def _with_defaults(entry: Entry) -> Entry:
     return entry | {"check": entry.get("check", []), "action": action}
 
 
-def _settle_ownership(change: Change, request: Request, before: t.Mapping[str, Entry], own: t.Mapping[str, Entry], from_tasks: t.Collection[str]) -> None:
+def _plan_removals_and_conflicts(
+    change: Change, request: Request, before: t.Mapping[str, Entry], own: t.Mapping[str, Entry], from_tasks: t.Collection[str]
+) -> None:
     listed = [name for name in before if name not in from_tasks]
     if not request.is_list:
         change.removed = [name for name in request.absent if name in before]
