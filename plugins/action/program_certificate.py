@@ -17,6 +17,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates imp
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
 PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -80,6 +81,9 @@ class ActionModule(ControlNodeAction):
                 files.write_secret(key_file, new_key, like=f"{stem}.key")
             for path, content in changed.items():
                 files.write_public(path, content)
+            with contextlib.suppress(ControlNodeFileError):  # the CA may be on a read-only volume. change_password.yml then doubts the name
+                if not (copy := program_copy(options["pki_dir"], name)).exists() or certificate_file in changed:
+                    files.write_public(str(copy), contents[certificate_file])
         elif new_key:
             files.require_encryptable(key_file, like=f"{stem}.key")
         warning = ca.ca_expiry_warning(authority.certificate, options["days"], now)

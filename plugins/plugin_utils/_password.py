@@ -11,13 +11,14 @@ from __future__ import annotations
 import base64
 import errno
 import json
+import os
 import re
 import typing as t
 from urllib.parse import quote
 
 import yaml
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca import has_dns_name
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy, read_issued
 
 Result = t.Mapping[str, t.Any]
 
@@ -78,24 +79,24 @@ def server_errors(*, results: t.Sequence[Result]) -> list[str]:
     return [f"{name}: {problem}" for name, problem in problems.items()] if all(problems.values()) else []
 
 
-def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str) -> dict[str, list[str]]:
+def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str, program_dir: str) -> dict[str, list[str]]:
     """Sorts the certificates that may read the application. The run asks the `hosts` of the inventory, and cannot ask the `absent` ones.
 
-    Only the control node's copies tell the `programs` from the hosts. If that of a known host is missing, each certificate may be a host's.
+    Only those that issue_certificate.yml is known to have issued count as `programs`. Any other one may be a host's.
     """
     names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
-    issued, ours = read_issued(pki_dir).values(), {name.lower() for name in (*groups["sso_servers"], *groups.get("sso_clients", ()))}
-    hosts = [name for name in groups["all"] if name.lower() in names]
-    uncopied = [name for name in dict.fromkeys([*names, *map(str.lower, groups["sso_servers"])]) if not any(has_dns_name(each, name) for each in issued)]
-    programs = uncopied if ours.isdisjoint(uncopied) else []
-    return {"hosts": hosts, "absent": [name for name in names if name not in (*programs, *map(str.lower, hosts))], "programs": programs}
+    hosts, issued = [name for name in groups["all"] if name.lower() in names], read_issued(pki_dir).values()
+    others = [name for name in names if name not in map(str.lower, hosts)]
+    recorded = [name for name in others if program_copy(pki_dir, name).exists() or os.path.exists(f"{program_dir}/{name}/client.pem")]
+    programs = [name for name in recorded if not any(has_dns_name(each, name) for each in issued)]
+    return {"hosts": hosts, "absent": [name for name in others if name not in programs], "programs": programs}
 
 
 def judge_readers(*, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str]) -> dict[str, list[str]]:
     """The `errors` and `warnings` about the certificates from `find_readers` that the run cannot ask."""
     refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
-    unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in (*refused, *map(str.lower, readers["hosts"]))]
-    errors = [f"{name} may read the value and use the other account, but it is not in this inventory" for name in refused]
+    unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
+    errors = [f"{name} may read the value and use the other account, but it is neither in this inventory nor a program of issue_certificate.yml" for name in refused]
     advice = f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add -e sso_unchecked_hosts={','.join(refused)}"
     warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
     return {"errors": errors and [*errors, advice], "warnings": warnings if unchecked else []}

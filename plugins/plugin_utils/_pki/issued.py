@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads the copies that the control node keeps of the certificates of hosts. It keeps none of those of people and programs."""
+"""Reads the copies that the control node keeps of the certificates that it has issued."""
 
 from __future__ import annotations
 
@@ -22,5 +22,11 @@ def load_first(pem: bytes) -> list[t.Any]:
     return []
 
 
+def program_copy(pki_dir: str, name: str) -> pathlib.Path:
+    """The folder of a person or a program may be moved away, with its certificate."""
+    return pathlib.Path(pki_dir, "issued", "programs", f"{name}.pem")
+
+
 def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
+    """Those of the hosts."""
     return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}

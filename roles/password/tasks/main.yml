@@ -22,7 +22,9 @@
 - name: Keep the plan
   ansible.builtin.set_fact:
     _sso_password_plan: "{{ __sso_password_step }}"
-    _sso_password_readers: "{{ '_password.find_readers' | holdfast.sso._decide(groups=groups, readers=__sso_password_step.readers, pki_dir=_sso_found.pki) }}"
+    _sso_password_readers: >-
+      {{ '_password.find_readers' | holdfast.sso._decide(groups=groups, readers=__sso_password_step.readers, pki_dir=_sso_found.pki,
+           program_dir=hostvars[groups['sso_servers'][0]].sso_program_dir | default(_sso_found.control ~ '/programs') | holdfast.sso.full_path) }}
   vars:
     _sso_found: >-
       {{ '_client.checks.find_directories' | holdfast.sso._decide(name=inventory_hostname, servers=groups['sso_servers'], hostvars=hostvars,

@@ -88,6 +88,7 @@ def test_a_certificate_is_issued_once_and_renewed_when_it_is_due(issuer: Issuer)
         results.append((result["changed"], sorted(name for name in after if after[name] != before.get(name))))
     assert results == [(True, ["ca.pem", "client.key", "client.pem"]), (False, []), (True, ["client.pem"]), (False, [])]
     assert (issuer.directory / "client.key").stat().st_mode & 0o777 == 0o600
+    assert (issuer.pki / "issued/programs/billing.example.com.pem").read_bytes() == after["client.pem"]
 
 
 def test_a_certificate_identifies_a_client_and_no_server(issuer: Issuer) -> None:

@@ -92,16 +92,28 @@ def test_a_client_that_may_read_the_application_must_answer() -> None:
     assert errors[:-1] == ["Web1 may still use the other account: no route"]
 
 
-@pytest.mark.parametrize(("copies", "absent", "programs"), [("m1 web1 web3", ["web3"], ["alice"]), ("m1", ["web3", "alice"], []), ("", ["web3", "alice"], [])])
-def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, copies: str, absent: list[str], programs: list[str]) -> None:
+@pytest.mark.parametrize(
+    ("copies", "program_files", "absent", "programs"),
+    [
+        ("m1 web1 web3", "issued/programs/alice.pem", ["web3"], ["alice"]),
+        ("m1 web1", "programs/alice/client.pem", ["web3"], ["alice"]),
+        ("m1 web1 web3", "programs/web3/client.pem", ["web3", "alice"], []),
+        ("", "", ["web3", "alice"], []),
+    ],
+)
+def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, copies: str, program_files: str, absent: list[str], programs: list[str]) -> None:
     (tmp_path / "issued").mkdir()
+    for path in map(tmp_path.joinpath, program_files.split()):
+        path.parent.mkdir(parents=True)
+        path.touch()
     for name in copies.split():
         key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
         authority = ca.load_ca(ca.create_ca_certificate(key, "e", 100, now), key)
         certificate = ca.issue_certificate(authority, signing_request().encode(), ca.client_host_spec(name, None), now)
         (tmp_path / f"issued/{name}.pem").write_text(ca.certificate_to_pem(certificate))
     groups = {"sso_servers": ["m1"], "sso_clients": ["Web1", "web2"], "all": ["m1", "Web1", "web2"]}
-    readers = _password.find_readers(groups=groups, readers=["group:a", *(f"certificate:{each}" for each in ("web1", "web3", "alice"))], pki_dir=str(tmp_path))
+    principals = ["group:a", *(f"certificate:{each}" for each in ("web1", "web3", "alice"))]
+    readers = _password.find_readers(groups=groups, readers=principals, pki_dir=str(tmp_path), program_dir=f"{tmp_path}/programs")
     assert readers == {"hosts": ["Web1"], "absent": absent, "programs": programs}
     assert [each.split()[0] for each in _password.judge_readers(readers=readers, has_accounts=True, accepted=[])["errors"][:-1]] == absent
     for has_accounts, accepted in ((True, absent), (False, [])):
