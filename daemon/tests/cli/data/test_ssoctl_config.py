@@ -416,11 +416,33 @@ def test_dotenv_file_is_stored_without_expansion(config_ssod: FakeSsod, ssoctl: 
         (f"A={CANARY} #1\n", "line 1 has a # that begins a comment"),
         (f'A="{CANARY}\\bc"\n', "control character in A"),
         ("# nothing\n", "has no values"),
+        (f"A = #{CANARY}\n", "line 1 has a # that begins a comment"),
+        (f'A="{CANARY}\\$x"\n', "systemd and Compose drop the backslash"),
+        (f"A='\\\\{CANARY}'\n", "systemd and Compose keep"),
+        pytest.param("A=" + "a" * (MAX_FIELD_VALUE_LENGTH + 1), "line 1 has a value of more than", id="long"),
+        pytest.param('B=1\nA="' + "a\n" * 2 * MAX_FIELD_VALUE_LENGTH, "line 2 has a value that is too long", id="long in quotes"),
+        pytest.param("a b\n" * 50_000, "line 20 is not NAME=VALUE, or a quote is not closed\n  - the later lines", id="many"),
     ],
 )
 def test_doubtful_dotenv_file_is_refused_without_quoting_it(config_ssod: FakeSsod, ssoctl: Ssoctl, text: str, reason: str) -> None:
     result = ssoctl("config", "put", "billing", "db", "--format", "dotenv", "-", stdin=text.encode())
     assert (result.code, reason in result.err, CANARY in result.err, config_ssod.requests) == (2, True, False, [])
+
+
+@pytest.mark.parametrize(
+    ("written", "warning"),
+    [
+        *((each, "systemd takes a comment") for each in ("a # b", "'a' # b", " # b")),
+        *((each, "systemd reads a backslash") for each in (r"a\b", r'"a\nb"', r"'a\'b'")),
+        *((each, "Compose expands") for each in ("a$b", '"${b}"', "a$$")),
+        *((each, "") for each in ("a#b", "'a$b #c \\n'", r'"a\"\\n #b"', "a$", "'a\n #b'")),
+    ],
+)
+def test_dotenv_line_that_others_read_differently_gets_a_warning(
+    config_ssod: FakeSsod, ssoctl: Ssoctl, written: str, warning: str
+) -> None:
+    result = ssoctl("config", "put", "billing", "db", "--format", "dotenv", "-", stdin=f"A={written}\n#B\n".encode())
+    assert (result.code, result.err.count("warning"), warning in result.err) == (0, bool(warning), True)
 
 
 def test_dotenv_file_without_its_format_gets_a_hint(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:

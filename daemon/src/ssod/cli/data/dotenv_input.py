@@ -1,36 +1,63 @@
-"""Reads the values in a .env file. It expands nothing, and errors never quote a value."""
+"""Reads the values in a .env file. It expands nothing, and errors never quote a value.
+
+systemd, Docker Compose and python-dotenv read some lines differently. A line is refused if neither of the first two would get our
+value, or if a part of the value may be lost. Any other difference is a warning.
+"""
 
 import io
 import re
 from pathlib import Path
+from typing import NamedTuple
 
 from dotenv.parser import Binding, parse_stream
 
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_file_or_stdin
 from ssod.cli.common.json_input import check_text_values
+from ssod.cli.common.output import warn
+from ssod.core.limits import MAX_FIELD_VALUE_LENGTH
 from ssod.core.text import NotText, decode_file
 
+MAX_PROBLEMS = 20
+
 _DESCRIPTION = "the configuration"
-# What follows an unquoted value that a comment may have cut, as in `PASSWORD=abc #1`. Real comments have a space after the #.
-_SUSPICIOUS_COMMENT = r"[ \t]+#(?!gitleaks:allow)[^\s#]"
+_OPENING_QUOTE = re.compile(r"""^[^#=\n]*=[^\S\r\n]*['"]""", re.MULTILINE)
+_ESCAPE_OR_QUOTE = re.compile(r"""\\.|['"]""", re.DOTALL)
+_COMMENT = re.compile(r"[ \t]#")
+# A comment that may have cut a value, as in `PASSWORD=abc #1`. Real comments have a space after the #.
+_SUSPICIOUS_COMMENT = re.compile(r"[ \t]#(?!gitleaks:allow)[^\s#]")
+_VARIABLE = re.compile(r"\$[\w{$]")
+
+
+class _Written(NamedTuple):
+    """A value as it is in the file, without its quotes. `escaped` are the characters after its backslashes."""
+
+    quote: str
+    text: str
+    comment: str
+    escaped: set[str]
 
 
 def read_dotenv(path: Path) -> dict[str, str]:
-    """Raises UsageError, which names every line that is not NAME=VALUE. python-dotenv alone would skip such lines."""
-    try:
-        text = decode_file(read_file_or_stdin(path, _DESCRIPTION))
-    except NotText as error:
-        raise UsageError(f"{_DESCRIPTION} in {path} cannot be read: {error}", next_step="nothing was changed") from None
+    """Raises UsageError, which names the lines that are not NAME=VALUE. python-dotenv alone would skip such lines."""
+    text = _read_text(path)
     values: dict[str, str] = {}
-    problems = []
+    problems: list[str] = []
+    differences: dict[str, list[str]] = {}
     for binding in parse_stream(io.StringIO(text)):
-        if problem := _find_problem(binding, values):
-            source = binding.original.string  # it begins with the empty lines before
-            line = binding.original.line + source.count("\n", 0, len(source) - len(source.lstrip()))
-            problems.append(f"line {line} {problem}")
+        source = binding.original.string  # it begins with the empty lines before
+        written = _split_value(source)
+        if problem := _find_problem(binding, written, values):
+            problems.append(
+                f"line {binding.original.line + source.count(chr(10), 0, len(source) - len(source.lstrip()))} {problem}"
+            )
         elif binding.key is not None and binding.value is not None:
             values[binding.key] = binding.value
+            for difference in _list_differences(written):
+                differences.setdefault(difference, []).append(binding.key)
+        if len(problems) == MAX_PROBLEMS:
+            problems.append("the later lines were not read")
+            break
     if problems or not values:
         raise UsageError(
             f"{_DESCRIPTION} in {path} {'is not a valid .env file' if problems else 'has no values'}; nothing was changed",
@@ -38,14 +65,69 @@ def read_dotenv(path: Path) -> dict[str, str]:
             next_step="write each name once, as NAME='VALUE'",
         )
     check_text_values(values, path, _DESCRIPTION)
+    for difference, names in differences.items():
+        listed = ", ".join(names[:MAX_PROBLEMS]) + (" and more" if len(names) > MAX_PROBLEMS else "")
+        warn(f"{path}: {difference}, so your program may have had other values than these: {listed}")
     return values
 
 
-def _find_problem(binding: Binding, earlier: dict[str, str]) -> str | None:
+def _read_text(path: Path) -> str:
+    try:
+        text = decode_file(read_file_or_stdin(path, _DESCRIPTION))
+    except NotText as error:
+        raise UsageError(f"{_DESCRIPTION} in {path} cannot be read: {error}", next_step="nothing was changed") from None
+    # python-dotenv needs a hundred bytes for each character in quotes. An escape has two characters.
+    end = 0
+    while match := _OPENING_QUOTE.search(text, end):
+        if (end := _find_closing_quote(text, match.end())) - match.end() > 2 * MAX_FIELD_VALUE_LENGTH:
+            raise UsageError(
+                f"{_DESCRIPTION} in {path} cannot be read; nothing was changed",
+                conditions=[
+                    f"line {text.count(chr(10), 0, match.start()) + 1} has a value that is too long, or a quote is not closed"
+                ],
+                next_step=f"a value can have {MAX_FIELD_VALUE_LENGTH:,} characters at most",
+            )
+    return text
+
+
+def _find_closing_quote(text: str, start: int) -> int:
+    """The opening one is before `start`. Without a closing one, this is the end of the text."""
+    return next((each.start() for each in _ESCAPE_OR_QUOTE.finditer(text, start) if each[0] == text[start - 1]), len(text))
+
+
+def _split_value(source: str) -> _Written:
+    rest = source.partition("=")[2]
+    if (quote := rest.lstrip(" \t")[:1]) in ("'", '"'):
+        end = _find_closing_quote(rest, start := rest.index(quote) + 1)
+        text, comment = rest[start:end], rest[end + 1 :].strip()
+    else:
+        end = match.start() if (match := _COMMENT.search(rest)) else len(rest)
+        quote, text, comment = "", rest[:end], rest[end:]
+    return _Written(quote, text, comment, {each[0][1:] for each in _ESCAPE_OR_QUOTE.finditer(text)} - {""})
+
+
+def _find_problem(binding: Binding, written: _Written, earlier: dict[str, str]) -> str | None:
     if binding.error or (binding.key is not None and binding.value is None):
         return "is not NAME=VALUE, or a quote is not closed"
-    if binding.key in earlier:
-        return f"sets {binding.key} a second time"
-    if binding.value and re.search(rf"=[ \t]*{re.escape(binding.value)}{_SUSPICIOUS_COMMENT}", binding.original.string):
-        return "has a # that begins a comment, but may be a part of the value"
-    return None
+    if binding.key is None or binding.value is None:
+        return None
+    problems = {
+        f"sets {binding.key} a second time": binding.key in earlier,
+        f"has a value of more than {MAX_FIELD_VALUE_LENGTH:,} characters": len(binding.value) > MAX_FIELD_VALUE_LENGTH,
+        "has a # that begins a comment, but may be a part of the value": _SUSPICIOUS_COMMENT.match(written.comment),
+        r"has \$ in double quotes, where systemd and Compose drop the backslash": written.quote == '"' and "$" in written.escaped,
+        r'has \\ in single quotes, which systemd and Compose keep. Write "\\\\" for two backslashes': (
+            written.quote == "'" and "\\" in written.escaped
+        ),
+    }
+    return next((message for message, is_found in problems.items() if is_found), None)
+
+
+def _list_differences(written: _Written) -> list[str]:
+    other_escapes = {"": written.escaped, "'": {"'"}, '"': set("abfnrtv'`\n")}[written.quote]
+    differences = {
+        "systemd takes a comment for a part of the value": written.comment,
+        "systemd reads a backslash differently": written.escaped & other_escapes,
+        "Compose expands a $": written.quote != "'" and _VARIABLE.search(written.text),
+    }
+    return [message for message, is_found in differences.items() if is_found]
