@@ -1,5 +1,7 @@
 """How dates are read, and which date a field has after a write."""
 
+import json
+import subprocess
 from datetime import UTC, datetime
 
 import pytest
@@ -88,3 +90,12 @@ def test_first_end_of_a_chain_counts_whatever_surrounds_it() -> None:
     text = f"\ufeffBag Attributes\n{certificate_until(late)}{damaged}{certificate_until(early)}".replace("\n", "\r\n")
     assert first_certificate_end(text.encode()) == early
     assert first_certificate_end(damaged.encode()) is None
+
+
+@pytest.mark.needs("openssl")
+def test_certificate_counts_inside_json_and_with_trust_settings() -> None:
+    pem = certificate_until(end := datetime(2030, 1, 1, tzinfo=UTC))
+    inside = json.dumps({"certificate": pem})
+    escaped = inside.replace("/", r"\/").replace("+", r"\u002B").replace("=", r"\u003d").replace(r"\n", r"\r\n")
+    trusted = subprocess.check_output(["openssl", "x509", "-trustout", "-addtrust", "serverAuth"], input=pem, text=True)  # noqa: S607
+    assert [first_certificate_end(each.encode()) for each in (inside, json.dumps(inside), escaped, trusted)] == [end] * 4

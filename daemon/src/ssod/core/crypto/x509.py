@@ -12,7 +12,9 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 # The environment's CA puts this organizational unit into the subject of ssod's certificates, and of no others.
 SSOD_MARK = "Holdfast ssod"
-_PEM_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
+_PEM_CERTIFICATE = re.compile(rb"-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([A-Za-z0-9+/=\s\\]+)-----END")
+# Inside JSON, line ends are escaped. Some programs also escape a slash, a plus sign or an equals sign.
+_JSON_ESCAPE = re.compile(rb"\\+(?:u00([0-9A-Fa-f]{2})|[nrt])?")
 
 
 def public_key_hash(certificate: x509.Certificate) -> str:
@@ -45,5 +47,12 @@ def first_certificate_end(text: bytes) -> datetime | None:
     ends = []
     for body in _PEM_CERTIFICATE.findall(text):
         with suppress(ValueError, x509.InvalidVersion):
-            ends.append(x509.load_der_x509_certificate(base64.b64decode(body)).not_valid_after_utc)
+            der = base64.b64decode(_JSON_ESCAPE.sub(lambda match: bytes.fromhex((match[1] or b"").decode()), body))
+            ends.append(x509.load_der_x509_certificate(_first_der_element(der)).not_valid_after_utc)
     return min(ends, default=None)
+
+
+def _first_der_element(der: bytes) -> bytes:
+    """In a TRUSTED CERTIFICATE, OpenSSL's settings follow it. A certificate is too long for the short form of a length."""
+    start = 2 + int.from_bytes(der[1:2]) % 128
+    return der[: start + int.from_bytes(der[2:start])]
