@@ -45,6 +45,7 @@ PACKAGES = [
     "status",
     "alerts",
     "openbao",
+    "dev",
     "daemon",
     "client",
     "remote",

@@ -32,6 +32,7 @@ class ServerConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     state_directory: str = "/var/lib/ssod"
     socket: str = "/run/ssod/ssod.sock"
     credentials_socket: str = "/run/ssod/credentials.sock"
+    development: bool = False
 
 
 class DatabaseConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

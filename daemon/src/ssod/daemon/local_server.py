@@ -95,6 +95,7 @@ def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSett
         server.may_become_master,
         master.encrypt_while_detached == "allow",
         PromotionPolicy(master.promotion == "automatic", master.takeover_after, master.takeover_rank),
+        server.development,
     )
 
 

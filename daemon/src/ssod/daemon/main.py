@@ -7,7 +7,7 @@ import os
 import random
 import signal
 import sys
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import AsyncExitStack, suppress
 
 import uvloop
@@ -70,11 +70,12 @@ class Daemon:
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()
 
-    async def run(self) -> None:
+    async def run(self, set_up: Callable[[Config], Awaitable[None]] | None = None) -> None:
+        """With `set_up`, this server belongs to a terminal, and so SIGHUP stops it too."""
         loop = asyncio.get_running_loop()
         loop.add_signal_handler(signal.SIGTERM, self._stopping.set)
         loop.add_signal_handler(signal.SIGINT, self._stopping.set)
-        loop.add_signal_handler(signal.SIGHUP, lambda: self._spawn(self._reload()))
+        loop.add_signal_handler(signal.SIGHUP, self._stopping.set if set_up else lambda: self._spawn(self._reload()))
         schema = DatabaseSchemaCheck(self._context.database, self._context.executor)
         async with self._cleanup:
             await self._start(schema)
@@ -82,6 +83,8 @@ class Daemon:
             self._register_shutdown_steps()
             self._start_loops()
             self._spawn(schema.retry_until_checked(self._stopping.set))
+            if set_up is not None:
+                await set_up(self._config)
             await self._stopping.wait()
         if schema.error is not None:
             raise schema.error
@@ -247,9 +250,32 @@ def _log_config_warnings(config: Config) -> None:
         log.warning("the configuration has mistakes", reasons=warnings)
 
 
+def _serve(
+    path: str, notifier: SystemdNotifier, sockets: SocketStore, set_up: Callable[[Config], Awaitable[None]] | None = None
+) -> None:
+    config = read_config_file(path)
+    _log_config_warnings(config)
+
+    async def serve() -> None:
+        await Daemon(config, path, notifier, sockets).run(set_up)
+
+    # Exclude the imported modules from garbage collection. A full collection blocks all requests: for 50 ms with the modules, and
+    # for 13 ms without them.
+    gc.freeze()
+    uvloop.run(serve())
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="ssod", description="Holdfast's SSO server")
-    parser.add_argument("--config", default="/etc/ssod/ssod.toml")
+    source = parser.add_mutually_exclusive_group()
+    source.add_argument("--config", default="/etc/ssod/ssod.toml")
+    source.add_argument(
+        "--dev",
+        nargs="?",
+        const="",
+        metavar="DIRECTORY",
+        help="start a server for development, for the present user. Without a directory, it leaves nothing behind",
+    )
     parser.add_argument("--version", action="version", version=__version__)
     arguments = parser.parse_args()
     log.quiet_library_logs()
@@ -259,16 +285,13 @@ def main() -> None:
     sockets = SocketStore(notifier)
     refuse_interrupted_requests(sockets)  # first, because the start may fail
     try:
-        config = read_config_file(arguments.config)
-        _log_config_warnings(config)
+        if arguments.dev is None:
+            _serve(arguments.config, notifier, sockets)
+        else:
+            from ssod.dev import files, setup  # a real server does not load them
 
-        async def serve() -> None:
-            await Daemon(config, arguments.config, notifier, sockets).run()
-
-        # Exclude the imported modules from garbage collection. A full collection blocks all requests: for 50 ms with the modules,
-        # and for 13 ms without them.
-        gc.freeze()
-        uvloop.run(serve())
+            with files.open_directory(arguments.dev) as path:
+                _serve(str(path), notifier, sockets, setup.set_up)
         sys.stderr.flush()
         # Exit at once. A normal exit would wait for threads, which may hang because the database does not answer.
         os._exit(0)
@@ -276,6 +299,8 @@ def main() -> None:
         conditions = getattr(error, "conditions", ())
         log.error(str(error), next=getattr(error, "next_step", None), conditions=list(conditions))
         sys.exit(2)
+    except KeyboardInterrupt:  # before the event loop handles the signal
+        sys.exit(130)
     finally:
         sockets.release_all()  # a normal stop does not get here
 

@@ -248,4 +248,6 @@ class Health:
             node.view.ledger_problem,
         ]
         warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now), node.memory.problem]
+        if node.settings.is_development:
+            warnings.insert(0, "this is a development server, and not for real secrets")
         return "; ".join(filter(None, [self.server_removed_message, main, *problems, *warnings]))

@@ -11,3 +11,4 @@ class NodeSettings(NamedTuple):
     may_become_master: bool
     encrypt_while_detached: bool = False
     promotion: PromotionPolicy = PromotionPolicy()
+    is_development: bool = False
