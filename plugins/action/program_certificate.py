@@ -8,16 +8,19 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import json
 import os
 import re
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import list_endpoints
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
 PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -75,6 +78,8 @@ class ActionModule(ControlNodeAction):
             current = ca.issue_certificate(authority, request, spec, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
         contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
+        if config := self._render_client_config():
+            contents[f"{options['directory']}/client.toml"] = config.encode()
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
             if new_key:
@@ -95,6 +100,16 @@ class ActionModule(ControlNodeAction):
             "encrypted": not options["request"] and (files.has_password if new_key else files.is_encrypted(key_file)),
             **({"warnings": [warning]} if warning else {}),
         }
+
+    def _render_client_config(self) -> str:
+        """Like a lookup, ssoctl tries both addresses of each server. The paths are relative, so the folder can move."""
+        if not (groups := self._task_vars.get("groups", {})).get("sso_servers"):
+            return ""
+        addresses = dict.fromkeys(filter(None, (each.find_address() for each in list_endpoints((), groups, self._task_vars["hostvars"]))))
+        lines = ['certificate = "client.pem"', 'key = "client.key"', 'ca = "ca.pem"']
+        for each in addresses:
+            lines += ["", "[[servers]]", f"name = {json.dumps(each.name)}", f"address = {json.dumps(host_port(each.host, each.port))}"]
+        return "\n".join(lines) + "\n"
 
 
 def _is_name_of_host(name: str, variables: t.Mapping[str, t.Any]) -> bool:

@@ -17,7 +17,7 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - Writes a private key, a certificate for it and the trusted CAs to a directory on the control node, as C(client.key), C(client.pem) and
-    C(ca.pem). The certificate identifies the program to C(ssod).
+    C(ca.pem). The certificate identifies the program to C(ssod). C(client.toml) has these files and the servers, for C(ssoctl).
   - The playbook C(issue_certificate.yml) uses this module.
   - Only Ansible's own process and the files have the private keys. The keys are in no variable, argument, result or diff.
 options:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import re
@@ -119,3 +120,20 @@ def test_first_commands_of_a_page_install_exactly_the_published_files(page: str,
     for example in ("cluster", "embedded", "standby"):
         assert "play #" in run(tmp_path, tmp_path, "ansible-playbook", "holdfast.sso.site", "--list-hosts", "-i", installed / "inventories" / example)
         assert f"sso_environment = {example}" in run(tmp_path, tmp_path, "ansible-inventory", "--graph", "--vars", "-i", installed / "inventories" / example)
+
+
+@pytest.mark.slow
+def test_installed_daemon_follows_the_guide_for_laptops(clone: Path, tmp_path: Path) -> None:
+    """uv builds a wheel from the git URL, and installs that."""
+    tools = {"UV_TOOL_DIR": str(tmp_path / "tools"), "UV_TOOL_BIN_DIR": str(tmp_path / "bin"), "ANSIBLE_COLLECTIONS_PATH": str(clone / "collections")}
+    environment = os.environ | tools | {"PATH": f"{tmp_path}/tools/ssod/bin:{Path(sys.executable).parent}:{os.environ['PATH']}", "no_proxy": "127.0.0.1"}
+    install = [sys.executable, "-m", "uv", "tool", "install", "--python", sys.executable, "--with", "hvac", f"git+{PROJECT.as_uri()}#subdirectory=daemon"]
+    subprocess.run(install, env=os.environ | tools, cwd=tmp_path, check=True)
+    (commands,) = re.findall(r"```sh\n(.*?)```", (PROJECT / "docs/guide/laptop.md").read_text(encoding="utf-8"), re.DOTALL)
+    with subprocess.Popen([tmp_path / "bin/ssod", "--dev"], stdout=subprocess.PIPE, text=True, cwd=tmp_path) as server:
+        try:
+            variables = "".join(itertools.takewhile(lambda line: line.startswith("export"), server.stdout))
+            done = subprocess.run(["sh", "-ec", variables + commands], env=environment, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
+        finally:
+            server.terminate()
+    assert (done.returncode, done.stdout.count("correct horse"), server.returncode) == (0, 2, 0), done.stdout + done.stderr

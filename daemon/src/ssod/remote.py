@@ -1,5 +1,8 @@
 """Connects a host to the SSO servers that its client.toml lists, with the host's certificate."""
 
+import errno
+import os
+import shlex
 import socket
 import ssl
 import tomllib
@@ -7,13 +10,23 @@ from pathlib import Path
 from typing import Annotated, Any
 
 import msgspec
+from msgspec.structs import replace
 
 from ssod.client.blocking import DEFAULT_TIMEOUT, Client
 from ssod.client.exchange import Request, Response
 from ssod.client.servers import Address, list_addresses
+from ssod.core.text import VAULT_HEADER
 
 # A server without power closes no connection. With these TCP options, the kernel ends the connection after 7 s of silence.
-_TCP_KEEPALIVE_OPTIONS = {socket.TCP_KEEPIDLE: 4, socket.TCP_KEEPINTVL: 1, socket.TCP_KEEPCNT: 3, socket.TCP_USER_TIMEOUT: 7000}
+_TCP_KEEPALIVE_OPTIONS = {"TCP_KEEPIDLE": 4, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 3, "TCP_USER_TIMEOUT": 7000}
+
+
+class EncryptedFile(OSError):
+    """`command` decrypts the file, whose path takes the place of its braces."""
+
+    def __init__(self, path: str, method: str, command: str) -> None:
+        super().__init__(errno.EINVAL, f"it is encrypted with {method}", path)
+        self.command = command.format(shlex.quote(path))
 
 
 class RemoteServer(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -37,7 +50,7 @@ class ClientConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def load_tls_context(self) -> ssl.SSLContext:
         """Raises OSError."""
         for path in (self.certificate, self.key, self.ca):
-            Path(path).open("rb").close()  # the errors of OpenSSL do not name the file
+            _check_pem_file(path)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.minimum_version = ssl.TLSVersion.TLSv1_3
         context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # an issuing CA is enough without its root
@@ -46,11 +59,29 @@ class ClientConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return context
 
 
+def _check_pem_file(path: str) -> None:
+    """The errors of OpenSSL name neither the file nor the cause."""
+    with Path(path).open("rb") as file:
+        beginning = file.read(200)
+    if beginning.startswith(VAULT_HEADER):
+        raise EncryptedFile(path, "ansible-vault", "ansible-vault decrypt {}")
+    if beginning.startswith(b"-----BEGIN ENCRYPTED") or b"Proc-Type: 4,ENCRYPTED" in beginning:
+        raise EncryptedFile(path, "a passphrase", "openssl pkey -in {} -out NEW-KEY")
+
+
 def read_client_config(path: Path) -> ClientConfig:
-    """Raises OSError, ValueError."""
+    """A relative path begins at the file's directory. If no file is there, it begins at the working directory, as in 0.3.0.
+
+    Raises OSError, ValueError.
+    """
     config = msgspec.convert(tomllib.loads(path.read_text(encoding="utf-8-sig")), ClientConfig)
     config.names_by_address()
-    return config
+
+    def find(name: str) -> str:
+        beside = path.resolve().parent / name
+        return name if not os.path.exists(beside) and os.path.exists(name) else str(beside)
+
+    return replace(config, certificate=find(config.certificate), key=find(config.key), ca=find(config.ca))
 
 
 class RemoteClient(Client):
@@ -65,7 +96,8 @@ class RemoteClient(Client):
     def _start_tls(self, connection: socket.socket, address: Address) -> ssl.SSLSocket:
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for option, value in _TCP_KEEPALIVE_OPTIONS.items():
-            connection.setsockopt(socket.IPPROTO_TCP, option, value)
+            if hasattr(socket, option):  # only Linux has them all
+                connection.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
         return self._config.load_tls_context().wrap_socket(connection, server_hostname=self._names[address])
 
     def send(self, request: Request[Any], extra_timeout: float = 0.0) -> Response:

@@ -28,6 +28,7 @@
     _sso_program_after: >-
       {{ (['client.key is encrypted. To read it: ansible-vault decrypt --output - ' ~ __sso_program.files[0]] if __sso_program.encrypted else [])
          + ['next: give the program access to an application, on any SSO server: ssoctl application users APP --add ' ~ __sso_program.principal,
+            'to use ssoctl with it: export SSOD_CLIENT_CONFIG=' ~ __sso_program.files[-1] | quote,
             'later: run this again in the last ' ~ sso_certificate_renew_days | int ~ ' days of the certificate, to renew it'
             if sso_certificate_days | default(0, true) else 'later: run this again when you replace the CA'] }}
   when: not ansible_check_mode

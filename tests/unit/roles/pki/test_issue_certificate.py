@@ -10,6 +10,7 @@ import datetime
 import pathlib
 import subprocess
 import sys
+import tomllib
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
@@ -30,7 +31,8 @@ def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Pat
     options = ["-e", f"sso_control_dir={tmp_path}", "-e", "sso_program=billing.example.com", "--diff", "-vvv"]
     done = subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
-    files = [tmp_path / "programs/billing.example.com" / name for name in ("client.key", "client.pem", "ca.pem")]
+    files = [tmp_path / "programs/billing.example.com" / name for name in ("client.key", "client.pem", "ca.pem", "client.toml")]
+    assert tomllib.loads(files[3].read_text())["servers"] == [{"name": "m1", "address": "192.0.2.1:7443"}]
     printed = " ".join(done.stdout.split())
     assert [file for file in files if f"{file}" not in printed] == []
     assert "ssoctl application users APP --add certificate:billing.example.com" in printed

@@ -201,8 +201,9 @@ def parse_problem(status: int, raw: bytes) -> CliError:
         problem = decode_answer_with_defaults(raw, Problem, type="", status=status, detail="", tracking_id="")
     except MSGSPEC_DECODE_ERRORS:
         return _unexpected_response_error(f"HTTP status {status} without a problem document", None)
+    has_title = problem.detail.partition(": ")[0] == problem.title or problem.detail == problem.title
     return ProblemError(
-        f"{problem.title}: {problem.detail}" if problem.detail and problem.detail != problem.title else problem.title,
+        problem.detail if has_title else ": ".join(filter(None, (problem.title, problem.detail))),
         name=problem.type.rpartition(":")[2],
         status=status,
         next_step=problem.next or "",

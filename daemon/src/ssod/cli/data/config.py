@@ -164,6 +164,20 @@ def put(  # noqa: PLR0913  the parameters are the flags
 
 
 @app.command()
+def edit(context: typer.Context, application: ApplicationName, name: ConfigName) -> None:
+    """Change the values of a configuration in $EDITOR, or create it. ssod audits this as a disclosure."""
+    from ssod.cli.data.config_edit import ConfigEdit  # other commands start faster without YAML
+
+    client, step = get_session(context).client, _config_change_step(application, name, "written")
+
+    def write(body: dict[str, object]) -> ConfigWritten:
+        return client.send_change("PUT", _config_api_path(application, name), body, ConfigWritten, step).document
+
+    if written := ConfigEdit(client, application, name, write).run():
+        _print_config_changes(application, name, written, dry_run=False)
+
+
+@app.command()
 def delete(
     context: typer.Context,
     *,

@@ -1,0 +1,43 @@
+"""A client.toml works wherever its folder is, and an unusable key is named with its cause."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from cryptography.hazmat.primitives import serialization
+from pki import Authority
+
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.tls_transport import load_client_config
+
+
+@pytest.fixture
+def config(tmp_path: Path) -> Path:
+    (folder := tmp_path / "me").mkdir()
+    (authority := Authority()).write(folder / "ca.pem")
+    authority.issue(folder, "client")
+    servers = 'servers = [{name = "m1", address = "127.0.0.1:1"}]'
+    (folder / "client.toml").write_text(f'certificate = "client.pem"\nkey = "client.key"\nca = "ca.pem"\n{servers}')
+    return folder / "client.toml"
+
+
+def test_paths_begin_at_the_folder_or_else_at_the_working_directory(config: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(config.parents[1])
+    config.with_name("ca.pem").rename("ca.pem")
+    Path("client.key").write_text("another one")
+    loaded = load_client_config(config)
+    assert (loaded.key, loaded.ca) == (str(config.with_name("client.key")), "ca.pem")
+
+
+def test_encrypted_key_is_named(config: Path) -> None:
+    encryption = serialization.BestAvailableEncryption(b"passphrase")
+    locked = Authority().key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, encryption)
+    for content, cause in (
+        (b"$ANSIBLE_VAULT;1.1;AES256\n6162", "with ansible-vault"),
+        (locked, "with a passphrase"),
+        (b"", "not a cert"),
+    ):
+        config.with_name("client.key").write_bytes(content)
+        with pytest.raises(UsageError, match=cause):
+            load_client_config(config)
