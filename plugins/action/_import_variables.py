@@ -16,11 +16,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import environment_variables, find_endpoints, remote_reader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import CertificateFiles, find_certificate_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import (
-    find_variables,
-    own_secret_warnings,
-    replacement_lines,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables
 
 NO_CERTIFICATE = "sso_lookup_certificate is not set, so the lookups work only on an SSO server (docs/guide/move-from-ansible-vault.md)"
 
@@ -41,11 +37,11 @@ class ActionModule(ControlNodeAction):
         hosts = {host: self._task_vars["hostvars"][host] for host in options["hosts"]}
         if not hosts:
             return refusal(["sso_source_hosts matches no host of the inventory"], NOTHING_CHANGED)
-        found = find_variables(hosts, options["prefix"], options["names"])
+        found = find_variables(hosts, options["prefix"], options["names"], options["application"], options["config"])
         if found.errors:
             return refusal(found.errors, NOTHING_CHANGED)
         # The lookups will run for the hosts that have the variables, so use the certificate of these hosts.
-        owners = (each for each in hosts.values() if "sso_lookup_certificate" in each and any(name in each for name in found.fields))
+        owners = (each for each in hosts.values() if "sso_lookup_certificate" in each and any(name in each for name in found.lines))
         self._variables = next(owners, {})
         try:
             certificate = self._find_certificate()
@@ -53,22 +49,22 @@ class ActionModule(ControlNodeAction):
         except SsodError as error:
             return refusal([error.full_message()], NOTHING_CHANGED)
         user = _principal(files.read(certificate.certificate)) if certificate else f"user:{options['caller']}"
-        arguments = {name: options[name] for name in ("application", "config", "overwrite", "caller")}
-        result = self._execute_module(module_args={**arguments, "properties": found.values, "user": user}, task_vars=self._task_vars)
+        arguments = {name: options[name] for name in ("application", "overwrite", "caller")}
+        result = self._execute_module(module_args={**arguments, "configs": found.configs, "user": user}, task_vars=self._task_vars)
         result.pop("invocation", None)
         if result.get("failed"):
             return result
-        application, config = options["application"], options["config"]
         if reader and not self._task.check_mode:
             try:
-                stored = reader.get("applications", application, "config", config, reveal="true")["properties"]
-                if any(stored.get(field) != value for field, value in found.values.items()):
-                    raise SsodError("version-conflict", "they get other values", "run this again")
+                for config, values in found.configs.items():
+                    stored = reader.get("applications", options["application"], "config", config, reveal="true")["properties"]
+                    if not values.items() <= stored.items():
+                        raise SsodError("version-conflict", "they get other values", "run this again")
             except SsodError as error:
                 return {**result, "failed": True, "msg": f"The values are stored, but lookups do not work yet: {error.full_message()}"}
-        for warning in own_secret_warnings(found.fields) + ([] if reader else [NO_CERTIFICATE]):
+        for warning in found.warnings + ([] if reader else [NO_CERTIFICATE]):
             Display().warning(warning)
-        lines = replacement_lines(application, config, found.fields)
+        lines = list(found.lines.values())
         heading = "After a run without --check, these lines will replace the variables:" if self._task.check_mode else "Replace the variables with these lines:"
         # A task would print them as JSON, with backslashes that nobody can paste.
         Display().display("\n".join([*result["summary"], heading, "", *lines, ""]))

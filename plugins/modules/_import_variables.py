@@ -27,12 +27,8 @@ options:
     description: The application. It is created if it does not exist.
     type: str
     required: true
-  config:
-    description: The configuration.
-    type: str
-    required: true
-  properties:
-    description: The fields and their values.
+  configs:
+    description: The fields and their values, for each configuration.
     type: dict
     required: true
   user:
@@ -70,8 +66,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
-    "config": {"type": "str", "required": True},
-    "properties": {"type": "dict", "required": True, "no_log": True},
+    "configs": {"type": "dict", "required": True, "no_log": True},
     "user": {"type": "str", "required": True},
     "overwrite": {"type": "bool", "default": False},
 }
@@ -101,40 +96,52 @@ def refuse_unfit_application(application: Fields, names: t.Collection[str]) -> N
         )
 
 
-def import_values(module: SsoModule, values: dict[str, str], summary: list[str]) -> tuple[Fields, Fields]:
+def import_values(module: SsoModule, configs: dict[str, dict[str, str]], summary: list[str]) -> tuple[Fields, Fields]:
     """Add each step to `summary` when it is done. Returns the fields before and after, for the diff."""
-    api, application, config, check = module.api, module.params["application"], module.params["config"], module.check_mode
-    address, verb = ("applications", application, "config", config), "would be" if check else "is"
+    api, application, check = module.api, module.params["application"], module.check_mode
+    address, verb = ("applications", application, "config"), "would be" if check else "is"
+    names = list({name: None for values in configs.values() for name in values})
     definition = api.find("applications", application)
     if definition:
-        refuse_unfit_application(definition, values)
-    stored = api.find(*address, reveal="true") if definition else None
-    old = stored["properties"] if stored else {}
-    marks = {name: "changed" if name in old else "added" for name, value in values.items() if old.get(name) != value}
-    different = sorted(name for name in marks if name in old)
-    if different and not module.params["overwrite"]:
-        raise SsodError(
-            "version-conflict",
-            f"{application}/{config} has other values in {', '.join(different)}, and nothing was changed",
-            "choose another configuration with -e sso_config=NAME. To replace the values, add -e sso_overwrite=true",
-        )
-    body = application_with_fields(definition, values, module.params["user"])
+        refuse_unfit_application(definition, names)
+    stored = {config: (definition and api.find(*address, config, reveal="true")) or {"properties": {}, "version": 0} for config in configs}
+    if not module.params["overwrite"]:
+        refuse_other_values(application, configs, stored)
+    body = application_with_fields(definition, names, module.params["user"])
     if body:
         api.put("applications", application, body=body, dry_run=check)
         summary.append(f"application {application} {verb} " + ("given new fields" if definition else f"created, for {module.params['user']}"))
-    if marks and not check:
-        api.put(*address, body={"properties": values, "merge": True, "if_version": stored["version"] if stored else 0})
-    summary += [f"{application}/{config}: {name} {verb} {mark}" for name, mark in sorted(marks.items())]
-    if not check and api.get(*address, reveal="true")["properties"] != {**old, **values}:
-        raise SsodError("version-conflict", f"somebody else has changed {application}/{config} in the meantime", "run this again")
-    return {"fields": sorted(old)}, {"fields": [f"{name} ({marks[name]})" if name in marks else name for name in sorted({*old, *values})]}
+    before, after = {}, {}
+    for config, values in configs.items():
+        old = stored[config]["properties"]
+        marks = {name: "changed" if name in old else "added" for name, value in values.items() if old.get(name) != value}
+        if marks and not check:
+            api.put(*address, config, body={"properties": values, "merge": True, "if_version": stored[config]["version"]})
+        summary += [f"{application}/{config}: {name} {verb} {mark}" for name, mark in sorted(marks.items())]
+        if not check and api.get(*address, config, reveal="true")["properties"] != {**old, **values}:
+            raise SsodError("version-conflict", f"somebody else has changed {application}/{config} in the meantime", "run this again")
+        before[config], after[config] = sorted(old), [f"{name} ({marks[name]})" if name in marks else name for name in sorted({*old, *values})]
+    return before, after
+
+
+def refuse_other_values(application: str, configs: t.Mapping[str, t.Mapping[str, str]], stored: t.Mapping[str, Fields]) -> None:
+    reasons = []
+    for config, values in configs.items():
+        if different := sorted(name for name, value in values.items() if stored[config]["properties"].get(name, value) != value):
+            reasons.append(f"{application}/{config} has other values in {', '.join(different)}")
+    if reasons:
+        raise SsodError(
+            "version-conflict",
+            f"{'; '.join(reasons)}, and nothing was changed",
+            "choose another configuration with -e sso_config=NAME. To replace the values, add -e sso_overwrite=true",
+        )
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="summary")
     summary: list[str] = []
     with module.reporting_errors(lambda: {"changed": bool(summary)}):
-        before, after = import_values(module, module.pop_secret_values("properties"), summary)
+        before, after = import_values(module, module.pop_secret_values("configs"), summary)
         module.exit_with_diff(ChangePlan(bool(summary)), before, after, result=summary or ["all values are stored already"])
 
 

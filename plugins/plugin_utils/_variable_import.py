@@ -9,30 +9,39 @@
 from __future__ import annotations
 
 import dataclasses
+import datetime
+import json
 import re
 import typing as t
 
+import yaml
 from ansible.errors import AnsibleError
 
 # As in core/names.py and core/limits.py of ssod.
-_FIELD_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
+_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
 MAX_VALUE_LENGTH = 1 << 20
+PENDING_SUFFIX = ".next"
 # Variables such as sso_backup_passphrase and vault_sso_database_password.
 _HOLDFAST_VARIABLE = re.compile(r"(^|_)sso_")
 
 
+class _Unfit(Exception):
+    pass
+
+
 @dataclasses.dataclass
 class FoundVariables:
-    """`values` are by field, and `fields` by variable."""
+    """`configs` has the values of each configuration, by field. `lines` has the replacement of each variable."""
 
-    values: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)
-    fields: dict[str, str] = dataclasses.field(default_factory=dict)
+    configs: dict[str, dict[str, str]] = dataclasses.field(default_factory=dict, repr=False)
+    lines: dict[str, str] = dataclasses.field(default_factory=dict)
     errors: list[str] = dataclasses.field(default_factory=list)
+    warnings: list[str] = dataclasses.field(default_factory=list)
 
 
-def find_variables(hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, names: t.Collection[str]) -> FoundVariables:
+def find_variables(hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, names: t.Collection[str], application: str, config: str) -> FoundVariables:
     """`hosts` has the variables of each host. A variable counts if it begins with `prefix`, or is one of `names`."""
-    found = FoundVariables()
+    found, fields, varying = FoundVariables(), set(), []
     if not prefix and not names:
         found.errors.append("no variable is named. Next: add -e sso_prefix=PREFIX, or -e sso_variables=NAME,NAME")
         return found
@@ -47,47 +56,82 @@ def find_variables(hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, na
     found.errors += [f"no host has {each}. Next: check the name. If its file is not in the inventory's folder, add -e @FILE" for each in missing]
     for name, owners in sorted(hosts_by_name.items()):
         field = name.removeprefix(prefix).strip("_")
-        value, error = _read_value(name, {host: hosts[host] for host in owners})
-        if not _FIELD_NAME.fullmatch(field):
-            error = f"{name} leaves no name for a field. Next: use a shorter prefix"
-        elif field in found.values:
-            error = f"{name} and another variable would both be the field {field}. Next: import it separately, with another sso_config"
-        if error:
-            found.errors.append(error)
-        else:
-            found.values[field], found.fields[name] = value, field
+        try:
+            if not _NAME.fullmatch(field):
+                raise _Unfit("leaves no name for a field. Next: use a shorter prefix")
+            if field in fields:
+                raise _Unfit(f"and another variable would both be the field {field}. Next: import it separately, with another sso_config")
+            texts, decoder = _encode({host: _read_value(name, host, hosts[host]) for host in owners})
+            is_shared = len(set(texts.values())) == 1
+            configs = {config if is_shared else _config_of_host(config, host): text for host, text in texts.items()}
+        except _Unfit as reason:
+            found.errors.append(f"{name} {reason}")
+            continue
+        fields.add(field)
+        varying += [] if is_shared else [name]
+        for each, text in configs.items():
+            found.configs.setdefault(each, {})[field] = text
+        term = f"'{application}/{config}'" if is_shared else f"'{application}/{config}.' ~ inventory_hostname"
+        found.lines[name] = f"""{name}: "{{{{ lookup('holdfast.sso.config', {term}, field='{field}'){decoder} }}}}\""""
+    found.warnings = _list_warnings(found.lines, varying, f"{application}/{config}")
     return found
 
 
-def _read_value(name: str, hosts: t.Mapping[str, t.Mapping[str, t.Any]]) -> tuple[str, str]:
-    """The value, or an error."""
-    first_host_by_value: dict[str, str] = {}
-    for host, variables in hosts.items():
-        try:
-            value = variables[name]
-        except AnsibleError:  # its message may quote the value
-            return "", (
-                f"Ansible cannot evaluate {name} for {host}. Next: give its vault password, and define the variables that it uses. If the"
-                " value itself has {{ or {%, write !unsafe before it"
-            )
-        if not isinstance(value, str):
-            kind = "empty" if value is None else "a dictionary" if isinstance(value, dict) else "a list" if isinstance(value, list) else ""
-            advice = "give each value a variable of its own" if kind.startswith("a ") else "put its value in quotes (where you need a number, add `| int`)"
-            return "", f"{name} is {kind or 'a number, a boolean or a date'}, and not text. Next: {advice}, or leave it out"
-        if len(value) > MAX_VALUE_LENGTH or re.search("[\ud800-\udfff]", value):
-            return "", f"{name} is binary, or has more than {MAX_VALUE_LENGTH:,} characters. Next: encode it with b64encode, or leave it out"
-        first_host_by_value.setdefault(str(value), host)
-    if len(first_host_by_value) > 1:
-        return "", (
-            f"{name} differs between the hosts {', '.join(first_host_by_value.values())}. Next: import each group on its own, with"
-            " -e sso_source_hosts=GROUP -e sso_application=APPLICATION-GROUP. A user of an application can read all its configurations"
+def _list_warnings(names: t.Iterable[str], varying: t.Sequence[str], entry: str) -> list[str]:
+    warnings = [f"keep {name} in ansible-vault if it sets up or restores Holdfast: no lookup works then" for name in names if _HOLDFAST_VARIABLE.search(name)]
+    if varying:
+        warnings.append(
+            f"these differ between hosts, so each host has its value in {entry}.HOST, and a new host needs one too: {', '.join(varying)}. A user of"
+            " the application can read them all. For staging and production, import each group on its own instead, with"
+            " -e sso_source_hosts=GROUP -e sso_application=APPLICATION-GROUP"
         )
-    return next(iter(first_host_by_value)), ""
+    return warnings
 
 
-def replacement_lines(application: str, config: str, fields: t.Mapping[str, str]) -> list[str]:
-    return [f"""{name}: "{{{{ lookup('holdfast.sso.config', '{application}/{config}', field='{field}') }}}}\"""" for name, field in fields.items()]
+def _config_of_host(config: str, host: str) -> str:
+    if not _NAME.fullmatch(name := f"{config}.{host}") or name.endswith(PENDING_SUFFIX):
+        raise _Unfit(f"differs between hosts, and {name} cannot be the name of a configuration. Next: import that host alone, with sso_source_hosts")
+    return name
 
 
-def own_secret_warnings(names: t.Iterable[str]) -> list[str]:
-    return [f"keep {name} in ansible-vault if it sets up or restores Holdfast: no lookup works then" for name in names if _HOLDFAST_VARIABLE.search(name)]
+def _read_value(name: str, host: str, variables: t.Mapping[str, t.Any]) -> object:
+    try:
+        return _to_plain(variables[name])
+    except AnsibleError:  # its message may quote the value
+        raise _Unfit(
+            f"cannot be evaluated for {host}. Next: give its vault password, and define the variables that it uses. If the value itself has"
+            " {{ or {%, write !unsafe before it"
+        ) from None
+
+
+def _to_plain(value: object) -> object:
+    """Without Ansible's own types. Ansible evaluates the items of a dictionary or a list only when they are read."""
+    if isinstance(value, t.Mapping):
+        return {_to_plain(key): _to_plain(each) for key, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [_to_plain(each) for each in value]
+    if isinstance(value, bytes) or (isinstance(value, str) and re.search("[\0\ud800-\udfff]", value)):
+        raise _Unfit("is binary. Next: encode it with b64encode, or leave it out")
+    if value is None or isinstance(value, bool):
+        return value
+    for kind in (datetime.datetime, datetime.date):
+        if isinstance(value, kind):
+            return kind.fromisoformat(value.isoformat())
+    if isinstance(value, str):
+        return "".join(value)
+    if isinstance(value, int | float):
+        return value + 0
+    raise _Unfit("has a type that cannot be stored. Next: make it text, a list or a dictionary, or leave it out")
+
+
+def _encode(values: t.Mapping[str, object]) -> tuple[dict[str, str], str]:
+    """The text for each host, and the filter that gives back the value with its type. JSON has no dates, and only texts as keys."""
+    if all(isinstance(each, str) for each in values.values()):
+        texts, decoder = {host: str(each) for host, each in values.items()}, ""
+    elif all(repr(json.loads(json.dumps(each, default=str, skipkeys=True))) == repr(each) for each in values.values()):
+        texts, decoder = {host: json.dumps(each, ensure_ascii=False) for host, each in values.items()}, " | from_json"
+    else:
+        texts, decoder = {host: yaml.safe_dump(each, sort_keys=False) for host, each in values.items()}, " | from_yaml"
+    if max(map(len, texts.values())) > MAX_VALUE_LENGTH:
+        raise _Unfit(f"has more than {MAX_VALUE_LENGTH:,} characters. Next: split it, or leave it out")
+    return texts, decoder

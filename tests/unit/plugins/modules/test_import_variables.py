@@ -13,7 +13,7 @@ from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSs
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-91be"
-IMPORT: dict[str, t.Any] = {"application": "billing", "config": "main", "user": "certificate:laptop", "properties": {"password": CANARY}}
+IMPORT: dict[str, t.Any] = {"application": "billing", "user": "certificate:laptop", "configs": {"main": {"password": CANARY}}}
 
 
 @pytest.fixture
@@ -29,7 +29,7 @@ def test_new_application_has_masked_fields_and_the_user_of_the_lookups(rig: Rig,
     predicted, result = rig.assert_idempotent("_import_variables", **IMPORT)
     application = ssod.get_application("billing")
     assert (application["enabled"], application["users"], application["fields"][0]["masked"]) == (True, ["certificate:laptop"], True)
-    assert predicted["diff"] == result["diff"] == {"before": {"fields": []}, "after": {"fields": ["password (added)"]}}
+    assert predicted["diff"] == result["diff"] == {"before": {"main": []}, "after": {"main": ["password (added)"]}}
     assert CANARY not in rig.output
 
 
@@ -42,7 +42,7 @@ def test_existing_application_keeps_its_users_and_values(rig: Rig, ssod: FakeSso
 
 @pytest.mark.usefixtures("billing")
 def test_other_value_is_overwritten_only_on_request(rig: Rig, ssod: FakeSsod) -> None:
-    options = {**IMPORT, "properties": {"token": CANARY, "new": CANARY}}
+    options = {**IMPORT, "configs": {"main.web1": {"new": CANARY}, "main": {"token": CANARY}}}
     assert "billing/main has other values in token" in rig.run("_import_variables", **options)["msg"]
     assert ssod.write_requests() == []
     rig.assert_idempotent("_import_variables", **options, overwrite=True)
@@ -51,4 +51,4 @@ def test_other_value_is_overwritten_only_on_request(rig: Rig, ssod: FakeSsod) ->
 
 @pytest.mark.usefixtures("billing")
 def test_no_value_goes_into_a_field_that_is_not_masked(rig: Rig) -> None:
-    assert "would be shown: host" in rig.run("_import_variables", **{**IMPORT, "properties": {"host": CANARY}})["msg"]
+    assert "would be shown: host" in rig.run("_import_variables", **{**IMPORT, "configs": {"main": {"host": CANARY}}})["msg"]

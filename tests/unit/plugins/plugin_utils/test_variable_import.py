@@ -6,25 +6,47 @@
 
 from __future__ import annotations
 
+import datetime
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables, own_secret_warnings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables
 
 
 def test_variables_are_taken_by_prefix_and_by_name_from_the_hosts_that_have_them() -> None:
     hosts = {"db1": {}, "web1": {"vault_b_key": "k", "token": "t", "other": 1}, "web2": {"vault_b_key": "k"}}
-    found = find_variables(hosts, "vault_b", ["token"])
-    assert (found.values, found.fields, found.errors) == ({"key": "k", "token": "t"}, {"vault_b_key": "key", "token": "token"}, [])
+    found = find_variables(hosts, "vault_b", ["token"], "app", "main")
+    assert (found.configs, list(found.lines), found.errors) == ({"main": {"key": "k", "token": "t"}}, ["token", "vault_b_key"], [])
+
+
+@pytest.mark.parametrize(
+    ("value", "text", "ending"),
+    [
+        ("470", "470", "field='x')"),
+        (470, "470", "from_json"),
+        (None, "null", "from_json"),
+        ({"b": [True, 1.0], "a": "ü"}, '{"b": [true, 1.0], "a": "ü"}', "from_json"),
+        ({80: "on"}, "80: 'on'\n", "from_yaml"),
+        ([datetime.date(2027, 1, 2)], "- 2027-01-02\n", "from_yaml"),
+    ],
+)
+def test_line_gives_back_the_type(value: object, text: str, ending: str) -> None:
+    found = find_variables({"a": {"v_x": value}}, "v_", [], "app", "main")
+    assert found.configs == {"main": {"x": text}} and found.lines["v_x"].endswith(f'{ending} }}}}"')
+
+
+def test_each_host_gets_its_own_value_if_they_differ() -> None:
+    found = find_variables({"a": {"v_x": "1"}, "b": {"v_x": 1}, "c": {}}, "v_", [], "app", "main")
+    assert found.configs == {"main.a": {"x": '"1"'}, "main.b": {"x": "1"}}
+    assert "'app/main.' ~ inventory_hostname" in found.lines["v_x"] and "staging and production" in found.warnings[0]
 
 
 @pytest.mark.parametrize(
     ("hosts", "names", "reason"),
     [
-        ({"a": {"v_x": "canary1"}, "b": {"v_x": "canary1"}, "c": {"v_x": "canary2"}}, [], "v_x differs between the hosts a, c."),
-        ({"a": {"v_x": 470}}, [], "v_x is a number, a boolean or a date"),
-        ({"a": {"v_x": None}}, [], "v_x is empty"),
-        ({"a": {"v_x": {"user": "canary"}}}, [], "v_x is a dictionary"),
+        ({"a": {"v_x": "canary1"}, "next": {"v_x": "canary2"}}, [], "main.next cannot be the name"),
+        ({"a": {"v_x": {"user": b"canary"}}}, [], "v_x is binary"),
+        ({"a": {"v_x": ["canary" * 200_000]}}, [], "v_x has more than 1,048,576"),
         ({"a": {"v_x": "canary\udcff"}}, [], "v_x is binary"),
         ({"a": {"v_": "canary"}}, [], "v_ leaves no name"),
         ({"a": {"v_x": "canary", "x": "canary"}}, ["x"], "would both be the field x"),
@@ -33,14 +55,15 @@ def test_variables_are_taken_by_prefix_and_by_name_from_the_hosts_that_have_them
     ],
 )
 def test_unfit_variable_is_refused_without_its_value(hosts: dict[str, t.Any], names: list[str], reason: str) -> None:
-    (error,) = find_variables(hosts, "v_", names).errors
+    (error,) = find_variables(hosts, "v_", names, "app", "main").errors
     assert reason in error
     assert "canary" not in error
 
 
 def test_nothing_is_imported_without_a_prefix_or_a_name() -> None:
-    assert "no variable is named" in find_variables({"a": {"x": "y"}}, "", []).errors[0]
+    assert "no variable is named" in find_variables({"a": {"x": "y"}}, "", [], "app", "main").errors[0]
 
 
 def test_secrets_of_holdfast_itself_get_a_warning() -> None:
-    assert [each.split()[1] for each in own_secret_warnings(["vault_sso_database_password", "vault_espresso_key"])] == ["vault_sso_database_password"]
+    found = find_variables({"a": {"vault_sso_database_password": "x", "vault_espresso_key": "y"}}, "vault_", [], "app", "main")
+    assert [each.split()[1] for each in found.warnings] == ["vault_sso_database_password"]
