@@ -1,5 +1,6 @@
 ---
-requires_ansible: ">=2.19.0"
+# The lookups work from 2.16 on. The playbooks and roles refuse a version before 2.19.
+requires_ansible: ">=2.16.0"
 action_groups:
   sso:
     - application

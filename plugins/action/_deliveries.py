@@ -13,17 +13,21 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE, SSOCTL, parse_status
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
+    REFUSED,
     DeliveryAction,
     Result,
     list_inventory_servers,
     render_config,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
 
 SPEC = {
-    "act": {"type": "str", "choices": ["read", "apply"], "required": True},
+    "act": {"type": "str", "choices": ["read", "apply", "mock"], "required": True},
     "deliveries": {"type": "list", "elements": "dict"},
     "metrics_directory": {"type": "str", "default": ""},
 }
@@ -47,7 +51,14 @@ class ActionModule(DeliveryAction):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> Result:
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
+        if options["act"] == "mock":
+            return self._mock_list(options["deliveries"] or [], task_vars or {})
         return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
+
+    def _mock_list(self, entries: list[object], task_vars: dict[str, t.Any]) -> Result:
+        directories = list_template_directories(task_vars.get("inventory_dir") or "", task_vars["ansible_search_path"])
+        deliveries, errors = read_deliveries(entries, directories)
+        return refusal(errors, REFUSED) if errors else self.deliver_mock_values(deliveries, (), task_vars) or {"changed": False}
 
     def _make_config(self, host: Host, task_vars: dict[str, t.Any]) -> str:
         """The inventory may be partial. So the host forgets a server only if the other servers say that it is no longer enrolled."""

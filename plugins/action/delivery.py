@@ -18,7 +18,12 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import
     render_config,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import DeliveryError, read_deliveries, read_name
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import (
+    Delivery,
+    DeliveryError,
+    read_deliveries,
+    read_name,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
@@ -49,6 +54,9 @@ class ActionModule(DeliveryAction):
         deliveries, errors = read_deliveries([] if is_absent else entries, self._list_template_directories(), source)
         if errors:
             return refusal(errors, REFUSED)
+        return self.deliver_mock_values(deliveries, absent, variables) or self._deliver_real_values(deliveries, absent, variables)
+
+    def _deliver_real_values(self, deliveries: list[Delivery], absent: list[str], variables: dict[str, t.Any]) -> Result:
         texts, host = self.render_templates(deliveries), self.read_host()
         if not host.is_root:
             return refusal(["the task needs root: add become: true"], REFUSED)

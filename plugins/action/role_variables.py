@@ -38,7 +38,7 @@ DAYS_PER_CENTURY = 36500  # days
 PORT_RANGE = (1, 65535)
 # Variables that only a playbook or a lookup reads.
 NON_ROLE_VARIABLES = {
-    *("sso_drill_host", "sso_store_host", "sso_strict", "sso_target"),
+    *("sso_drill_host", "sso_mock_values", "sso_store_host", "sso_strict", "sso_target"),
     *(f"sso_lookup_{each}" for each in ("ca", "certificate", "key", "servers", "socket")),
 }
 # The minimum and the maximum of each number.

@@ -68,6 +68,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
     flatten_lookup_terms,
+    keep_as_text,
     require_field_value,
     set_lookup_options,
     ssod_client,
@@ -81,7 +82,7 @@ class LookupModule(LookupBase):
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         set_lookup_options(self, variables or {}, kwargs)
         with ssod_client(self, variables or {}) as api:
-            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
+            return [keep_as_text(self._look_up(api, term)) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, term: str) -> t.Any:
         application, _unused, name = term.partition("/")

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import typing as t
 
 SSOCTL = "/opt/ssod/current/bin/ssoctl"
@@ -48,6 +49,11 @@ class Request(t.NamedTuple):
     fallback: t.Mapping[str, t.Any]
     changed: t.Sequence[str]
     waits_for_units: bool
+
+
+def find_real_setup() -> str:
+    """A file that shows that this machine is a client or an SSO server. Empty if it is neither."""
+    return next(filter(os.path.lexists, (CONFIG_FILE, "/etc/ssoctl/tls", "/etc/ssod")), "")
 
 
 def file_mode(path: str) -> int:

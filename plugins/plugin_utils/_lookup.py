@@ -11,6 +11,7 @@ from __future__ import annotations
 import collections
 import contextlib
 import functools
+import multiprocessing
 import os
 import ssl
 import typing as t
@@ -33,6 +34,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers impor
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues
 
 LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_key", "sso_lookup_ca", "sso_lookup_servers")
 
@@ -40,11 +42,29 @@ LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_k
 _tls_contexts: dict[CertificateFiles, ssl.SSLContext] = {}
 
 
+def _parse_version(version: str) -> tuple[int, ...]:
+    return tuple(int(part) for part in version.split(".")[:2])
+
+
+def keep_as_text(value: t.Any) -> t.Any:
+    """Before 2.19, Ansible turns a text that looks like JSON or a truth value into that, unless the text has a type of its own."""
+    if _parse_version(ansible_version) >= (2, 19):
+        return value
+    from ansible.utils.native_jinja import NativeJinjaText
+
+    if isinstance(value, str):
+        return NativeJinjaText(value)
+    # A variable with the whole dictionary loses the types of its values.
+    for field in (field for field, each in value.items() if isinstance(each, str) and (each.startswith(("{", "[")) or each in ("True", "False"))):
+        Display().warning(f"ansible-core {ansible_version} may change the value of {field}, which looks like data: read it with field='{field}'")
+    return {field: keep_as_text(each) for field, each in value.items()}
+
+
 def require_supported_ansible(version: str) -> None:
-    """An older Ansible only warns about this collection, and then turns a secret that looks like JSON into a dictionary."""
-    if tuple(int(part) for part in version.split(".")[:2]) < (2, 19):
+    """An older Ansible only warns about this collection."""
+    if _parse_version(version) < (2, 16):
         raise AnsibleLookupError(
-            f"Holdfast needs ansible-core 2.19 or newer, and this is {version}. To get it, run this with Python 3.11 or newer:"
+            f"Holdfast's lookups need ansible-core 2.16 or newer, and this is {version}. To get it, run this with Python 3.11 or newer:"
             ' python3 -m venv ~/ansible-venv && . ~/ansible-venv/bin/activate && pip install "ansible-core>=2.19"'
         )
 
@@ -81,14 +101,16 @@ def flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
 
 
 @contextlib.contextmanager
-def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Iterator[SsodClient]:
+def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Iterator[SsodClient | MockValues]:
     """Access the API as the options say. Its refusals become errors of the lookup. Nothing is logged at any verbosity."""
 
     def variable(name: str) -> t.Any:
         return lookup._templar.template(variables[name]) if name in variables else None
 
     try:
-        if certificate := lookup.get_option("certificate"):
+        if "sso_mock_values" in variables and (mock := _find_mock_values(lookup, variables)):
+            yield mock
+        elif certificate := lookup.get_option("certificate"):
             endpoints = find_endpoints(lookup.get_option("servers") or (), variables)  # first, because the inventory says where the certificate is
             paths = find_certificate_files(certificate, lookup.get_option("key"), lookup.get_option("ca"), environment_variables(variables, variable))
             yield remote_reader(paths, endpoints, lookup._loader)
@@ -97,6 +119,17 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
     except SsodError as error:
         # Drop the cause, because Ansible would print the whole chain, with the same text twice.
         raise AnsibleLookupError(error.full_message()) from None
+
+
+def _find_mock_values(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> MockValues | None:
+    """A lookup runs on the control node. So it can examine its host only if that is the control node."""
+    from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import find_real_setup
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import find_mock_values, refuse_mock_values
+
+    mock = find_mock_values(variables, lookup._templar.template)
+    if mock and str(lookup._templar.template(variables.get("ansible_connection"))).endswith("local") and (path := find_real_setup()):
+        raise refuse_mock_values([f"this host is a real client or server: it has {path}"])
+    return mock
 
 
 def environment_variables(variables: t.Mapping[str, t.Any], fallback: t.Callable[[str], t.Any]) -> t.Callable[[str], t.Any]:
@@ -123,12 +156,8 @@ def _find_hostvars(variables: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
     """
     if "hostvars" in variables:
         return variables["hostvars"]
-    try:
-        from ansible._internal._task import TaskContext
-
-        return TaskContext.current().task.get_variable_manager()._hostvars
-    except (ImportError, AttributeError, ReferenceError):
-        return collections.defaultdict(dict)
+    of_task = getattr(multiprocessing.current_process(), "_task_vars", {})
+    return of_task["hostvars"] if "hostvars" in of_task else collections.defaultdict(dict)
 
 
 def _socket_client(path: str) -> SsodClient:

@@ -96,7 +96,7 @@ def judge_readers(*, readers: t.Mapping[str, t.Sequence[str]], has_accounts: boo
     """The `errors` and `warnings` about the certificates from `find_readers` that the run cannot ask."""
     refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
     unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
-    errors = [f"{name} may read the value and use the other account, but it is neither in this inventory nor a program of issue_certificate.yml" for name in refused]
+    errors = [f"{name} may read the value and use the other account, but is neither in this inventory nor a known program" for name in refused]
     advice = f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add -e sso_unchecked_hosts={','.join(refused)}"
     warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
     return {"errors": errors and [*errors, advice], "warnings": warnings if unchecked else []}

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from support.billing import CREDENTIAL, Billing
 from support.environment import Environment
 from support.hosts import PROJECT
@@ -113,6 +114,25 @@ def test_three_runs_deliver_at_once(env: Environment, clients: Billing, project:
     env.run_playbook(write_play(project / "remove.yml", removal))
     assert clients.status(HOST).keys() == LISTED
     clients.wait_until_used()
+
+
+def test_mock_values_reach_only_a_host_that_is_no_client(env: Environment, project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    inventory = yaml.safe_load((env.state / "inventory.yml").read_text())["all"]
+    (hosts := project / "without_servers.json").write_text(json.dumps({"all": {key: inventory[key] for key in ("vars", "hosts")}}))
+    variables = {"sso_mock_values": {"billing/db": {"user": "mock", "password": "mock"}}, "sso_deliveries": [{**REPORTS[1], "restart": "billing"}]}
+    unit = "[Service]\\nRemainAfterExit=yes\\nExecStart=sh -c \\042cat %%d/second >/run/second || true\\042"
+    env.ssh("pg1", f"printf '{unit}' >/etc/systemd/system/billing.service; systemctl start billing")
+    write_play(project / "mock.yml", hosts="pg1", vars=variables, roles=["holdfast.sso.client", "reports"])
+    write_play(project / "mock_on_client.yml", vars=variables, roles=["reports"])
+    monkeypatch.setenv("HOLDFAST_MOCK", "1")
+    with env.using(inventories=[hosts]):
+        assert "this host is a real client" in env.run_failing_playbook(project / "mock_on_client.yml").text
+        assert env.run_playbook(project / "mock.yml", "--check").changed
+        assert env.ssh("pg1", "test -e /etc/ssoctl || echo absent") == "absent\n"
+        assert "are not real" in env.run_playbook(project / "mock.yml").text
+        assert env.run_playbook(project / "mock.yml").changes == []
+    wait_for(lambda: env.ssh("pg1", "cat /etc/reports/a.conf /run/second") == "reports mock\nmock", "the unit has read its credential")
+    env.ssh("pg1", "systemctl stop billing; rm -r /etc/ssoctl /etc/reports /etc/systemd/system/billing.service*")
 
 
 def test_twenty_forks_add_and_remove_their_rights(env: Environment, project: Path) -> None:

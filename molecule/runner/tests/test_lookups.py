@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 from support.environment import Environment
 from support.hosts import PROJECT
@@ -24,11 +25,15 @@ CANARY = f"canary{secrets.token_hex(8)}"
 SECRETS = {
     "api_token": f"{CANARY}{{{{ 1 + 1 }}}}",
     "db_password": f"{CANARY}'\"\\ $x ü",
-    "pin": "0470",
-    "smtp_password": f'["{CANARY}"]',
+    "pin": 470,
+    "smtp": {"password": f'["{CANARY}"]', "pin": "0470", "ports": [25, 587], "tls": True},
     "tls_key": f"-----BEGIN {CANARY}-----\nline\n",
 }
 WEB = [f"web{number}" for number in range(20)]
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(json.dumps(value).encode()).hexdigest()
 
 
 class Laptop:
@@ -47,9 +52,12 @@ class Laptop:
         local = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": sys.executable}
         jobs.write("inventory/web.yml", {"web": {"hosts": dict.fromkeys(WEB), "vars": local}})
         jobs.write("inventory/group_vars/sso_servers/control.yml", {"sso_control_dir": str(jobs.control_dir)})
-        lines = "".join(f"vault_billing_{name}: {'!unsafe ' * ('{{' in value)}{json.dumps(value)}\n" for name, value in SECRETS.items())
+        lines = "".join(f"vault_billing_{name}: {'!unsafe ' * ('{{' in str(value))}{json.dumps(value)}\n" for name, value in SECRETS.items())
         (self.inventory / "group_vars/web/vault.yml").write_bytes(self.vault.encrypt(lines))
-        checks = [f"vault_billing_{name} | hash('sha256') == '{hashlib.sha256(value.encode()).hexdigest()}'" for name, value in SECRETS.items()]
+        (self.inventory / "host_vars").mkdir()
+        for host in WEB[:2]:
+            (self.inventory / f"host_vars/{host}.yml").write_bytes(self.vault.encrypt(f"own_keys: [{CANARY}, {host}]"))
+        checks = [f"vault_billing_{name} | to_json | hash('sha256') == '{digest(value)}'" for name, value in SECRETS.items()]
         tasks = [{"ansible.builtin.assert": {"that": check}} for check in checks]
         jobs.write("read.yml", [{"hosts": "web[0:4]", "gather_facts": False, "tasks": tasks}])
 
@@ -70,10 +78,10 @@ def laptop(env: Environment, jobs: Jobs) -> Laptop:
     return Laptop(env, jobs)
 
 
-def guide_commands() -> list[str]:
+def guide_blocks(heading: str, wanted: str) -> list[str]:
     page = (PROJECT / "docs/guide/move-from-ansible-vault.md").read_text(encoding="utf-8")
-    section = page.partition("## Replace a vault file")[2].partition("\n## ")[0]
-    return [text.strip() for language, text in FENCE.findall(section) if language == "sh"]
+    section = page.partition(f"## {heading}")[2].partition("\n## ")[0]
+    return [text.strip() for language, text in FENCE.findall(section) if language == wanted]
 
 
 def test_lookup_without_a_certificate_says_how_to_get_one(laptop: Laptop) -> None:
@@ -83,14 +91,41 @@ def test_lookup_without_a_certificate_says_how_to_get_one(laptop: Laptop) -> Non
 
 
 def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop: Laptop) -> None:
-    issue, name, store, replace = guide_commands()
+    issue, name, store, replace = guide_blocks("Replace a vault file", "sh")
     laptop.run(f"{issue}\n{name}")
     assert "billing/main: pin would be added" in laptop.run(f"{store} --check")
     assert env.request("m1", "GET", "/v1/applications/billing")[0] == 404
     assert "\n".join(replace.splitlines()[1:-1]) in laptop.run(store)
-    assert env.api("m2", "GET", "/v1/applications/billing/config/main?reveal=true")["properties"] == SECRETS
+    assert env.api("m2", "GET", "/v1/applications/billing/config/main?reveal=true")["properties"]["db_password"] == SECRETS["db_password"]
     laptop.run(f"{replace}\nansible-playbook -i inventory read.yml")
     assert not re.search(r"changed=[1-9]", laptop.run(store))
+
+
+def test_values_of_each_host_move_in_one_run(jobs: Jobs, laptop: Laptop) -> None:
+    printed = laptop.run("ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing -e sso_variables=own_keys")
+    for host in WEB[:2]:
+        (laptop.inventory / f"host_vars/{host}.yml").write_text(re.findall("(?m)^own_keys: .*", printed)[0])
+    check = {"ansible.builtin.assert": {"that": "own_keys[1] == inventory_hostname"}}
+    jobs.write("own.yml", [{"hosts": "web[0:1]", "gather_facts": False, "tasks": [check]}])
+    laptop.run("ansible-playbook -i inventory own.yml")
+
+
+def test_play_runs_with_test_values_and_without_a_server(jobs: Jobs, laptop: Laptop) -> None:
+    variables = {"sso_mock_values": {"billing/main": {"pin": "1"}}}
+    jobs.write("mock.yml", [{"hosts": "web0", "gather_facts": False, "vars": variables, "tasks": [{"assert": {"that": "vault_billing_pin == 1"}}]}])
+    assert "are not real" in laptop.run("HOLDFAST_MOCK=1 ansible-playbook -i inventory/web.yml mock.yml")
+    assert "the inventory has the SSO server" in laptop.run("HOLDFAST_MOCK=1 ansible-playbook -i inventory mock.yml", succeeds=False)
+
+
+def test_binary_file_moves_as_the_guide_says(jobs: Jobs, laptop: Laptop) -> None:
+    content = bytes(range(256))
+    (jobs.project / "keystore.p12").write_bytes(laptop.vault.encrypt(content))
+    (command,), (task,) = (guide_blocks("Move a binary file", language) for language in ("sh", "yaml"))
+    (laptop.inventory / "group_vars/web/keystore.yml").write_text(re.findall("(?m)^keystore: .*", laptop.run(command))[0])
+    tasks = yaml.safe_load(task.replace("/etc/billing", str(jobs.project / "collections")))
+    jobs.write("binary.yml", [{"hosts": "web0", "gather_facts": False, "tasks": tasks}])
+    laptop.run("ansible-playbook -i inventory binary.yml")
+    assert (jobs.project / "collections/keystore.p12").read_bytes() == content
 
 
 def test_inventory_without_the_servers_is_named(laptop: Laptop) -> None:
@@ -102,12 +137,12 @@ def test_inventory_without_the_servers_is_named(laptop: Laptop) -> None:
 def test_import_refuses_values_that_it_would_change(jobs: Jobs, laptop: Laptop) -> None:
     inline = "".join(f"  {line}\n" for line in laptop.vault.encrypt(f"{CANARY}{{{{ x").decode().splitlines())
     (laptop.inventory / "group_vars/web/more.yml").write_text(f"inline_pin: !vault |\n{inline}")
-    broken = f"bad_name: '{CANARY}{{{{ inventory_hostname }}}}'\nbad_number: 0470\nbad_template: '{CANARY}{{{{'\n"
+    broken = f"bad_item: [x, '{CANARY}{{{{ nothing }}}}']\nbad_bytes: !!binary AP8=\nbad_template: '{CANARY}{{{{'\n"
     (jobs.project / "bad.yml").write_bytes(laptop.vault.encrypt(broken))
     store = "ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing"
     printed = laptop.run(f"{store} -e sso_prefix=bad_ -e @bad.yml -e sso_confg=x", succeeds=False)
     assert "did you mean sso_config?" in printed
-    assert all(each in printed for each in ("bad_name differs between the hosts", "bad_number is a number", "cannot evaluate bad_template"))
+    assert all(each in printed for each in ("bad_item cannot be evaluated", "bad_bytes is binary", "bad_template cannot be evaluated"))
     assert "billing/main has other values in pin" in laptop.run(f"{store} -e sso_prefix=inline_", succeeds=False)
     assert "billing/inline: inline_pin is added" in laptop.run(f"{store} -e sso_variables=inline_pin -e sso_config=inline")
 

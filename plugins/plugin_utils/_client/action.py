@@ -12,12 +12,19 @@ import json
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
-from ansible.template import trust_as_template
+
+try:
+    from ansible.template import trust_as_template
+except ImportError:
+    raise AnsibleError("deliveries need ansible-core 2.19 or newer. Only Holdfast's lookups work with this version") from None
 from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Change, Request, plan_change, render_file
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import SCRIPT, Host, parse_host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import list_credential_files, make_mock_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import list_servers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import find_mock_values, refuse_mock_values
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
 
@@ -55,6 +62,26 @@ class DeliveryAction(ShellAction):
         lookup = trust_as_template("lookup('ansible.builtin.template', _sso_entry.template, template_vars={'template_destpath': _sso_entry.dest})")
         texts = {each["dest"]: self._templar.evaluate_expression(lookup, local_variables={"_sso_entry": each}) for each in deliveries if each["template"]}
         return {dest: "" if text is None else str(text) for dest, text in texts.items()}
+
+    def deliver_mock_values(self, deliveries: t.Sequence[Delivery], absent: t.Sequence[str], task_vars: dict[str, t.Any]) -> Result | None:
+        """None without sso_mock_values."""
+        try:
+            if (mock := find_mock_values(task_vars, self._templar.template)) is None:
+                return None
+        except SsodError as error:
+            return refusal([error.full_message()], REFUSED)
+        made = make_mock_files(deliveries, self.render_templates(deliveries), mock)
+        if made.errors:
+            return refusal(made.errors, REFUSED)
+        request = {"files": made.files, "absent": [path for name in absent for path in list_credential_files(name)]}
+        done = self._execute_module("holdfast.sso._mock_deliveries", {"request": json.dumps(request)}, task_vars=task_vars)
+        if done.get("real_setup"):
+            return refusal([refuse_mock_values([f"this host is a real client or server: it has {done['real_setup']}"]).full_message()], REFUSED)
+        if done.get("failed"):
+            return done
+        removed = [name for name in absent if set(list_credential_files(name)) & set(done["paths"])]
+        result = {"changed": done["changed"], "removed": removed, "warnings": made.warnings}
+        return result | ({"diff": {"prepared": "\n".join(done["paths"])}} if self._task.diff and done["changed"] else {})
 
     def deliver(self, make_request: t.Callable[[Host], Request], host: Host, task_vars: dict[str, t.Any]) -> Result:
         for _attempt in range(MAX_ATTEMPTS):

@@ -35,17 +35,17 @@ class Client:
     check_mode: bool
     missing_group: str = ""
 
-    @property
-    def template_directories(self) -> list[str]:
-        """A template must be beside the inventory's folder, because Ansible reads every file in that folder as an inventory."""
-        beside_inventory = [os.path.dirname(self.inventory_dir), self.inventory_dir] if self.inventory_dir else []
-        bases = [os.getcwd(), *beside_inventory, *self.search_path[-1:]]
-        return [*(os.path.join(base, "templates") for base in bases), os.getcwd()]
+
+def list_template_directories(inventory_dir: str, search_path: t.Sequence[str]) -> list[str]:
+    """For sso_deliveries. A template must be beside the inventory's folder, because Ansible reads every file in that folder as an inventory."""
+    beside_inventory = [os.path.dirname(inventory_dir), inventory_dir] if inventory_dir else []
+    bases = [os.getcwd(), *beside_inventory, *search_path[-1:]]
+    return [*(os.path.join(base, "templates") for base in bases), os.getcwd()]
 
 
 def check_client(client: Client) -> dict[str, t.Any]:
     """The `errors`, and the `deliveries` with all their members."""
-    deliveries, errors = read_deliveries(client.deliveries, client.template_directories)
+    deliveries, errors = read_deliveries(client.deliveries, list_template_directories(client.inventory_dir, client.search_path))
     if client.name not in client.groups.get("sso_servers", ()):
         errors += _host_errors(client)
     return {"errors": errors, "deliveries": deliveries}

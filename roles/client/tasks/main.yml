@@ -1,4 +1,15 @@
 ---
+- name: In a test, write the deliveries with sso_mock_values, and do nothing else
+  when: sso_mock_values | default(none) is not none
+  block:
+    - name: Write the deliveries with sso_mock_values
+      holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
+        act: mock
+        deliveries: "{{ sso_deliveries | default(none) | holdfast.sso.as_list }}"
+
+    - name: Make this host no client
+      ansible.builtin.meta: end_role
+
 # A client that needs no change is asked three times: for its state, for its certificate, and for its deliveries.
 - name: Read the state of this host
   ansible.builtin.import_tasks: probe.yml

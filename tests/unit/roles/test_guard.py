@@ -214,4 +214,4 @@ def test_old_ansible_is_refused_before_the_roles_are_read(node: ControlNode) -> 
 def test_lookup_refuses_an_old_ansible(node: ControlNode, lookup: str) -> None:
     task = {"debug": {"msg": f"{{{{ lookup('holdfast.sso.{lookup}', 'billing/main', socket='{node.home}/ssod.sock') }}}}"}}
     node.write("own.yml", [{"hosts": "localhost", "gather_facts": False, "tasks": [task]}])
-    assert "needs ansible-core 2.19 or newer, and this is 2.16.3. To get it" in node.refusal("own.yml", version="2.16.3")
+    assert "need ansible-core 2.16 or newer, and this is 2.15.3. To get it" in node.refusal("own.yml", version="2.15.3")

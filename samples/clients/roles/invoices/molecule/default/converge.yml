@@ -1,0 +1,10 @@
+---
+- name: Run the role with test values
+  hosts: all
+  become: true
+  gather_facts: false
+  vars:
+    sso_mock_values:
+      billing/db: {user: invoices, password: "it's a test"}
+  roles:
+    - "{{ playbook_dir }}/../.."

@@ -1,0 +1,62 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""sso_mock_values answers only in a test, and fills placeholders as a real delivery does. The scenario clients shows a real host's refusal."""
+
+from __future__ import annotations
+
+import base64
+import typing as t
+
+import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, make_mock_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values
+
+VALUES = {"billing/db": {"password": "it's", "key": "AP8="}, "billing/odd": {"port": 5432}, "tax": {"external_id": "A1", "credentials": {"pin": "1"}}}
+
+
+@pytest.mark.parametrize(
+    ("switch", "variables", "reason"),
+    [
+        ("", {}, "HOLDFAST_MOCK=1 is not in"),
+        ("0", {"sso_mock_values": {}}, "HOLDFAST_MOCK=1 is not in"),
+        ("1", {"groups": {"sso_servers": ["m1"]}}, "has the SSO server m1"),
+        ("1", {"groups": {"sso_master": ["m1"]}}, "has the SSO server m1"),
+        ("1", {"sso_lookup_servers": ["m1:7443"]}, "sso_lookup_servers names"),
+    ],
+)
+def test_variable_is_refused_in_a_run_that_may_be_real(monkeypatch: pytest.MonkeyPatch, switch: str, variables: dict[str, t.Any], reason: str) -> None:
+    monkeypatch.setenv("HOLDFAST_MOCK", switch)
+    with pytest.raises(SsodError, match=reason):
+        find_mock_values({"sso_mock_values": VALUES} | variables, lambda value: value)
+
+
+def test_environment_alone_changes_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HOLDFAST_MOCK", "1")
+    assert find_mock_values({}, lambda value: value) is None
+
+
+def test_mapping_has_the_form_of_a_real_one() -> None:
+    assert MockValues(VALUES).get("applications", "tax", "credentials").items() >= VALUES["tax"].items()
+
+
+def make_file(text: str) -> MockFiles:
+    deliveries, _errors = read_deliveries([{"template": __file__, "dest": "/etc/a/b"}], ["/"])
+    return make_mock_files(deliveries, {"/etc/a/b": text}, MockValues(VALUES))
+
+
+@pytest.mark.parametrize(("text", "content"), [("P=@sso(billing/db/password|shell)", b"P='it'\"'\"'s'"), ("@sso(billing/db/key|base64decode)\n", b"\0\xff")])
+def test_file_has_the_real_escapes(text: str, content: bytes) -> None:
+    assert base64.b64decode(make_file(text).files[0]["content"]) == content
+
+
+@pytest.mark.parametrize(
+    ("placeholder", "reason"),
+    [("db/password", "does not fit"), ("db/user", "has no user in billing/db"), ("web/user", "no values for billing/web"), ("odd/port", "are not text")],
+)
+def test_missing_or_unfit_value_is_an_error(placeholder: str, reason: str) -> None:
+    made = make_file(f"P=@sso(billing/{placeholder})")
+    assert made.files == [] and reason in made.errors[0]
