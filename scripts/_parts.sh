@@ -23,11 +23,6 @@ use() {
   PATH=$VENV/bin:$PATH
 }
 
-# For age, the daemon starts another Python process, which must find ssod without PYTHONPATH.
-need_ssod() { python -I -c 'import ssod' 2>/dev/null || step "install ssod for the tests" _install_ssod; }
-
-_install_ssod() { uv pip install -q --python "$VENV/bin/python" --no-deps -e daemon || pip install -q --no-deps -e daemon; }
-
 # part NAME: run it.
 part() {
   case $1 in
@@ -146,6 +141,19 @@ _package() {
   rm -rf "$work/source"
   _molecule default
 }
+
+# Run the scenario of the sample role outside of this checkout, as its user would.
+_sample() {
+  local inventory
+  touch "$RUN/hosts/sample"
+  inventory=$(scripts/testhosts up sample --spec <(echo '{"hosts": [{"name": "app1", "release": "trixie"}]}') | tail -n 1)
+  cp -r samples/clients/roles/invoices "$RUN"
+  (cd "$RUN/invoices" && TEST_INVENTORY=${inventory#inventory: } molecule test)
+  scripts/testhosts down sample
+  rm "$RUN/hosts/sample"
+}
+
+_demo() { python scripts/_demo_local.py; }
 
 _molecule() {
   # Molecule's borders would break the lines of pytest.

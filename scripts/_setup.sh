@@ -76,10 +76,10 @@ _install() {
   return "$status"
 }
 
-# interpreters: print the installed Pythons that are supported, one a line: VERSION PATH. For each version, prefer the system's own.
+# interpreters VERSION...: print those of these Pythons that are installed, one a line: VERSION PATH. For each version, prefer the system's own.
 interpreters() {
   local version path
-  for version in 3.11 3.13; do
+  for version in "$@"; do
     for path in "/usr/bin/python$version" "$(command -v "python$version" || true)" \
                 "${PYENV_ROOT:-$HOME/.pyenv}"/versions/"$version".*/bin/"python$version"; do
       if [ -x "$path" ] && "$path" -c 'import ensurepip, venv' 2>/dev/null &&
@@ -113,6 +113,11 @@ _fill() {
     "$VENV/bin/python" -m pip install -q --require-hashes "${arguments[@]}"
   printf '%s\n' "$wanted" >"$VENV/.holdfast-lock"
 }
+
+# For age, the daemon starts another Python process, which must find ssod without PYTHONPATH.
+need_ssod() { "$VENV/bin/python" -I -c 'import ssod' 2>/dev/null || step "install ssod" _install_ssod; }
+
+_install_ssod() { "$VENV/bin/uv" pip install -q --python "$VENV/bin/python" --no-deps -e daemon || "$VENV/bin/pip" install -q --no-deps -e daemon; }
 
 # Make Ansible use the checkout as the collection holdfast.sso, through a link in the folder `collections`. Do not name this folder in
 # ansible.cfg: ansible-galaxy would install into it, and fail at the link.

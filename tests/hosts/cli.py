@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 from . import access, bmc, existing, images, redfish, spec
+from .check import check_machine
 from .environments import Environment, UpResult, environments, open_environment
 from .errors import HostsError
 from .system import interrupted, log_progress, require_setup
@@ -78,6 +79,8 @@ def _parser() -> argparse.ArgumentParser:
     shell.add_argument("command", nargs=argparse.REMAINDER, metavar="-- CMD")
     shell.set_defaults(act=_shell)
 
+    commands.add_parser("check", help="fail if this machine cannot run test hosts").set_defaults(act=_check)
+
     listing = commands.add_parser("list", help="environments, their hosts and what state they are in")
     listing.add_argument("--json", action="store_true")
     listing.set_defaults(act=_list)
@@ -86,6 +89,11 @@ def _parser() -> argparse.ArgumentParser:
     server.add_argument("directory", type=Path)
     server.set_defaults(act=_serve)
     return parser
+
+
+def _check(_options: argparse.Namespace) -> int:
+    check_machine()
+    return 0
 
 
 def _image(options: argparse.Namespace) -> int:
