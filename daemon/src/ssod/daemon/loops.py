@@ -9,6 +9,7 @@ from ssod.daemon.endpoints import ServerEndpoints
 from ssod.daemon.local_server import LocalServer
 from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
 from ssod.daemon.resources import DaemonResources
+from ssod.db.engine.pool import WRITING_SECONDS
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.services import HaServices
 from ssod.node.sealed_cache import SEALED_CACHE_WRITE_INTERVAL
@@ -59,6 +60,9 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     async def check_memory() -> None:
         ha.node.memory.set_problem(find_memory_problem(), log.warning)
 
+    async def close_spare_connections() -> None:
+        resources.database.close_spare_connections()
+
     if (cache := ha.keyring_store.cache) is not None:
         yield repeat_every(min(SEALED_CACHE_WRITE_INTERVAL, cache.max_age / 10), cache.record_age)
     yield repeat_every(CLOCK_CHECK_INTERVAL, server.clock_monitor.check)
@@ -82,6 +86,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
     yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)
+    yield repeat_every(WRITING_SECONDS, close_spare_connections)
 
 
 def _watch_mandate(ha: HaServices) -> BackgroundLoop:

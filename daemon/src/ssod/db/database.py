@@ -15,6 +15,7 @@ from ssod.db import schema as t
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
+from ssod.db.engine.pool import ConnectionPool
 from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
@@ -99,6 +100,8 @@ class Database:
         """A transaction that has locked the environment, and in which PostgreSQL uses indexes. It takes one request to begin. The
         lock excludes rotations, changes of applications, and all other writers of entries, also those of earlier releases.
         """
+        if isinstance(pool := self.engine.pool, ConnectionPool):
+            pool.note_write()
         with ExitStack() as stack:
             try:
                 with skip_connection_ping():
@@ -208,6 +211,10 @@ class Database:
             # The database is back. Earlier connections will never get an answer, so close them.
             self._lost_at = None
             self.close_connections(before=lost)
+
+    def close_spare_connections(self) -> None:
+        if isinstance(pool := self.engine.pool, ConnectionPool):
+            pool.close_spare_connections()
 
     def replace_connections(self) -> None:
         """Make new connections from now on. Connections that are in use are closed after their transaction."""

@@ -19,6 +19,7 @@ from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
 from ssod.db.engine.login import add_login_files, require_database_password
+from ssod.db.engine.pool import MAX_CONNECTIONS, WRITING_CONNECTIONS, ConnectionPool
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, set_up_pooled_session
 from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY, AmbiguousSchema, select_postgres_schema
 
@@ -188,8 +189,10 @@ def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts:
     }
     engine = create_engine(
         url,
-        pool_size=2,
-        max_overflow=8,  # a connection for each thread, so that the master can always confirm its mastership
+        poolclass=ConnectionPool,
+        pool_size=WRITING_CONNECTIONS,
+        max_overflow=MAX_CONNECTIONS - WRITING_CONNECTIONS,
+        pool_use_lifo=True,  # the last connection has the plans of the last statements
         pool_timeout=5,
         pool_pre_ping=True,
         connect_args=arguments if no_timeouts else arguments | _CONNECT_ARGS,
