@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
 from concurrently import run_concurrently
 from keys import counting_random, secret
-from sqlalchemy import text
+from sqlalchemy import insert, select, text
 
 from ssod.applications.repository import ApplicationRepository
+from ssod.db import schema as t
+from ssod.db.bulk import MAX_CLEANED_ROWS
 from ssod.db.database import Database
 from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, Mapping, MappingChange, MasterKeyRecord
@@ -227,3 +229,11 @@ def test_redeemed_ticket_stays_redeemed_when_clock_of_another_server_is_ahead(da
     ahead = now + 2 * REDEEMED_TICKET_RETENTION
     assert tickets.mark_redeemed(b"1" * 16, ahead, ahead)
     assert not tickets.mark_redeemed(bytes(16), now, now)
+
+
+def test_one_redemption_removes_only_some_expired_tickets(database: Database) -> None:
+    old = [{"id": number.to_bytes(16), "expires_at": NOW - timedelta(days=1)} for number in range(1, MAX_CLEANED_ROWS + 6)]
+    with database.transaction() as connection:
+        connection.execute(insert(t.redeemed_ticket), old)
+    assert TicketRepository(database).mark_redeemed(bytes(16), NOW, NOW)
+    assert len(database.fetch_all(select(t.redeemed_ticket))) == 5 + 1

@@ -4,11 +4,12 @@ records it first may send it.
 Times are by the database's clock.
 """
 
-from sqlalchemy import ColumnElement, Connection, delete, func, insert, select, update
+from sqlalchemy import ColumnElement, Connection, func, insert, select, update
 
 from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertNotification, SentAlert
 from ssod.db import schema as t
+from ssod.db.bulk import delete_some
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
@@ -91,7 +92,7 @@ class AlertRepository(Repository):
             with self._database.transaction() as connection:
                 now = read_database_clock(connection)
                 expired = read_expiry_time(connection).timestamp() - ENDED_ALERT_RETENTION_SECONDS
-                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < expired))
+                delete_some(connection, t.told_event, t.told_event.c.ended_at < expired)
                 reopen = (
                     update(t.told_event)
                     .where(*same, func.abs(t.told_event.c.ended_at - now) >= ALERT_HOLD_OFF_SECONDS)

@@ -31,6 +31,7 @@ from sqlalchemy import (
     tuple_,
 )
 
+MAX_CLEANED_ROWS = 200
 # BigInteger comes before Integer, because it is a subclass.
 _POSTGRESQL_TYPES = {
     String: "text",
@@ -87,6 +88,13 @@ def _bulk_insert_sql(table: Table) -> str:
     # One statement with arrays in binary form (%b) takes a fraction of the time of many short ones.
     arrays = ", ".join(f"%b::{postgresql_type(column)}[]" for column in table.c)
     return f"INSERT INTO {table.name} ({', '.join(table.c.keys())}) SELECT * FROM unnest({arrays})"  # noqa: S608  our own tables
+
+
+def delete_some(connection: Connection, table: Table, *conditions: Any) -> None:
+    """For a clean-up inside another task. It deletes few rows, and waits for no other clean-up, so that it blocks nobody."""
+    key = table.primary_key.columns
+    some = select(*key).where(*conditions).limit(MAX_CLEANED_ROWS).with_for_update(skip_locked=True, of=table).correlate(None)
+    connection.execute(delete(table).where(tuple_(*key).in_(some)))
 
 
 def delete_and_return(connection: Connection, columns: Sequence[Column[Any]], *conditions: Any) -> Sequence[Row[Any]]:

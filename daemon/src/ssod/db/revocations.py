@@ -2,9 +2,10 @@
 
 from datetime import datetime
 
-from sqlalchemy import ColumnElement, delete, exists, select, update
+from sqlalchemy import ColumnElement, exists, select, update
 
 from ssod.db import schema as t
+from ssod.db.bulk import delete_some
 from ssod.db.changes import Change, announce_changes
 from ssod.db.expiry import read_expiry_time
 from ssod.db.signing.connection import SigningConnection
@@ -37,4 +38,4 @@ def delete_expired_certificates(connection: SigningConnection, now: datetime) ->
     later = t.certificate.alias("later")
     has_later = exists().where(later.c.key == _CERTIFICATE_COLUMNS.key, later.c.expires_at > _CERTIFICATE_COLUMNS.expires_at)
     has_expired = _CERTIFICATE_COLUMNS.expires_at < read_expiry_time(connection, now)
-    connection.execute(delete(t.certificate).where(has_expired, _CERTIFICATE_COLUMNS.revoked_at.is_(None), has_later))
+    delete_some(connection, t.certificate, has_expired, _CERTIFICATE_COLUMNS.revoked_at.is_(None), has_later)

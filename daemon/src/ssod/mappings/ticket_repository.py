@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 from sqlalchemy import delete, insert, select
 
 from ssod.db import schema as t
+from ssod.db.bulk import delete_some
 from ssod.db.database import Repository
 from ssod.db.expiry import read_expiry_time
 
@@ -19,7 +20,7 @@ class TicketRepository(Repository):
         """
         with self._database.transaction() as connection:
             cutoff = read_expiry_time(connection, now) - REDEEMED_TICKET_RETENTION
-            connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < cutoff))
+            delete_some(connection, t.redeemed_ticket, t.redeemed_ticket.c.expires_at < cutoff)
             if connection.execute(select(t.redeemed_ticket.c.id).where(t.redeemed_ticket.c.id == identifier)).first():
                 return False
             connection.execute(insert(t.redeemed_ticket).values(id=identifier, expires_at=expires_at))
