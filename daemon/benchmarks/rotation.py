@@ -17,6 +17,7 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 from pathlib import Path
 
 HERE = Path(__file__).parent
@@ -24,7 +25,6 @@ REPOSITORY = HERE.parents[1]
 sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
-import psycopg  # noqa: E402
 from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
@@ -33,13 +33,17 @@ from servers import IDENTITY, OWN_GROUP, Server, adopt_rights, make_ready  # noq
 from ssod.core.crypto.keyring import Keyring  # noqa: E402
 from ssod.core.crypto.places import credential_place  # noqa: E402
 from ssod.core.crypto.secretbytes import SecretBytes  # noqa: E402
+from ssod.db import schema as t  # noqa: E402
+from ssod.db.engine import create_database_engine  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
+from ssod.db.row_changes import RowChanges  # noqa: E402
 from ssod.seal.keys import FILE, InMemorySealingKey  # noqa: E402
 from ssod.seal.sealed_file import SealedCopy  # noqa: E402
 
 MEMORY_MB = 150
 READ_EVERY = 0.005
 CONFIGS = 100
+FILL_ROWS = 2000
 
 
 def read_sealed_keyring(server: Server) -> Keyring:
@@ -50,31 +54,31 @@ def read_sealed_keyring(server: Server) -> Keyring:
 
 
 def fill(server: Server, url: str, count: int) -> None:
-    """Store `count` credentials, encrypted in the same way as ssod does it."""
-    keyring = read_sealed_keyring(server)
-    with psycopg.connect(url.replace("+psycopg", "")) as connection, connection.cursor() as cursor:
-        cursor.execute(
-            "INSERT INTO mapping SELECT 'people', 'user:u' || n, 'account' || n, 'account' || n, 0, false, false, 1, now() "
-            "FROM generate_series(0, %s) n",
-            [count - 1],
-        )
-        columns = "application, principal, field, key_id, envelope"
-        with cursor.copy(f"COPY mapping_value ({columns}) FROM STDIN") as copy:
-            for number in range(count):
-                principal = f"user:u{number}"
-                sealed = keyring.encrypt(
-                    credential_place("people", principal, "password"), os.urandom(12).hex().encode(), os.urandom
-                )
-                copy.write_row(("people", principal, "password", keyring.current.id, sealed))
-        connection.commit()
-        adopt_rights(server)
-        connection.autocommit = True
-        cursor.execute("VACUUM ANALYZE")
+    """Store `count` credentials with their history, encrypted in the same way as ssod does it."""
+    keyring, engine, now = read_sealed_keyring(server), create_database_engine(url, no_timeouts=True), datetime.now(UTC)
+    for first in range(0, count, FILL_ROWS):
+        rows = RowChanges()
+        for number in range(first, min(count, first + FILL_ROWS)):
+            key, account = {"application": "people", "principal": f"user:u{number}"}, f"account{number}"
+            sealed = keyring.encrypt(credential_place(*key.values(), "password"), os.urandom(12).hex().encode(), os.urandom)
+            states = {"position": 0, "disabled_by_user": False, "disabled_by_administrator": False, "version": 1, "updated_at": now}
+            rows.insert(t.mapping, key | states | {"external_id": account, "exclusive_id": account})
+            rows.insert(t.mapping_value, key | {"field": "password", "key_id": keyring.current.id, "envelope": sealed})
+            record = {"application": "people", "kind": "mapping", "name": key["principal"], "version": 1, "action": "create"}
+            rows.insert(
+                t.history, record | {"at": 1700000000000000 + number, "caller": "user:root", "server": "m1", "fields": "password"}
+            )
+        with engine.begin() as connection:
+            rows.send(connection)
+    adopt_rights(server)
+    if engine.dialect.name == "postgresql":
+        with engine.execution_options(isolation_level="AUTOCOMMIT").connect() as connection:
+            connection.exec_driver_sql("VACUUM ANALYZE")
+    engine.dispose()
 
 
 @contextlib.contextmanager
-def filled_server(root: Path, postgres: Postgres, count: int) -> Iterator[Server]:
-    url = postgres.url()
+def filled_server(root: Path, url: str, count: int) -> Iterator[Server]:
     migrate(url)
     server = Server(root, Authority(), "m1", url)
     try:
@@ -146,7 +150,7 @@ def rotate(server: Server, *options: str) -> float:
 
 def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
     rates, before, during, memory = [], [], [], []
-    with filled_server(root, postgres, count) as server:
+    with filled_server(root, postgres.url(), count) as server:
         assert server.process is not None
         log(f"re-encrypting {count:,} values, as fast as it goes")
         fastest = rotate(server, "--rate", "0")

@@ -1,4 +1,4 @@
-"""Measures snapshots of 1,000,000 mappings on PostgreSQL: their time and memory, and how much they slow down reads.
+"""Measures snapshots of 1,000,000 mappings: their time and memory, and how much they slow down reads.
 
 docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-snapshots.json. Exit code 1: a
 target was missed. 2: the measurement failed.
@@ -11,7 +11,6 @@ import contextlib
 import itertools
 import sys
 import time
-import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -30,18 +29,12 @@ from waiting import wait_for  # noqa: E402
 
 SAMPLE_EVERY = 0.05
 QUIET_SECONDS = 20
-_FILL_HISTORY = """
-INSERT INTO history SELECT 'people', 'mapping', principal, 1, 1700000000000000 + row_number() OVER (), 'create', NULL, NULL,
-    'user:root', 'm1', 'password' FROM mapping;
-ANALYZE;
-"""
+MAX_UNSAVED_SECONDS = 300
 
 
 @contextlib.contextmanager
-def master_and_standby(root: Path, postgres: Postgres, count: int) -> Iterator[Server]:
-    with filled_server(root, postgres, count) as master:
-        url = tomllib.loads(master.config.read_text())["database"]["url"]
-        postgres.execute(_FILL_HISTORY, url.partition("@/")[2].partition("?")[0])
+def master_and_standby(root: Path, url: str, count: int) -> Iterator[Server]:
+    with filled_server(root, url, count) as master:
         standby = Server(root, master.authority, "m2", url)
         standby.enrol(through=master)
         master.stop()
@@ -81,34 +74,36 @@ def follow_snapshot(master: Server) -> tuple[float, float]:
     return largest, ended
 
 
-def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
+def measure(root: Path, url: str, count: int, rounds: int) -> list[Figure]:
     starts, seconds, memory, usual, during = [], [], [], [], []
-    with master_and_standby(root, postgres, count) as master:
+    with master_and_standby(root, url, count) as master:
         for number in range(rounds):
             log(f"round {number + 1} of {rounds}")
             starts.append(wait_for_worker(master))
             with Reader(master) as busy:
+                time.sleep(1)  # nothing reports that the worker has begun to read. A change just after that waits longest
+                set_password(master, str(number))
                 largest, ended = follow_snapshot(master)
             memory.append(largest)
             seconds.append(ended - starts[-1])
-            set_password(master, str(number))
             with Reader(master) as quiet:
-                time.sleep(min(QUIET_SECONDS, 3 * seconds[-1]))  # the reader measures during this time
+                time.sleep(min(QUIET_SECONDS, seconds[-1] / 2))  # the reader measures during this time
             usual.append(quiet.p99_ms())
             during.append(busy.p99_ms())
         starts.append(wait_for_worker(master))
         file = master.root / "snapshots" / places_of(master)["server m1"]["snapshot"]
-        follow_snapshot(master)
+        ends = [*(start + busy for start, busy in zip(starts[1:-1], seconds[1:], strict=True)), follow_snapshot(master)[1]]
         log("unpacking")
         began = time.monotonic()
         unpack(file, root / "unpacked")
         unpacked = time.monotonic() - began
     cycles = [later - earlier for earlier, later in itertools.pairwise(starts)]
+    unsaved = [end - start for start, end in zip(starts, ends, strict=False)]
     shares = [100 * busy / cycle for busy, cycle in zip(seconds, cycles, strict=True)]
     return [
         single_figure(f"a snapshot of {count:,} mappings, with its copies", "s", seconds),
-        single_figure("from one snapshot to the next", "s", cycles),
-        single_figure("share of the time", "%", shares, Limit(below=10)),
+        single_figure("a change is unsaved for at most", "s", unsaved, Limit(below=MAX_UNSAVED_SECONDS)),
+        single_figure("share of the time", "%", shares),
         compared_figure("a read of a configuration meanwhile", "p99 ms", during, "between snapshots", usual, Limit(below=2)),
         single_figure("memory of the process that makes it", "MB", memory),
         single_figure("size of the file", "MB", [file.stat().st_size / 1e6]),
@@ -118,12 +113,18 @@ def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Fig
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="a tenth of the mappings, one round: two minutes")
+    parser.add_argument("--quick", action="store_true", help="a tenth of the mappings: three minutes")
+    parser.add_argument("--rounds", type=int, default=1)
+    parser.add_argument("--sqlite", action="store_true", help="use SQLite, and not PostgreSQL")
     parser.add_argument("--report", type=Path, default=REPOSITORY / "reports" / "benchmark-snapshots.json")
     options = parser.parse_args()
     postgres = Postgres()
-    count, rounds = (100_000, 1) if options.quick else (1_000_000, 2)
-    return on_postgres.run(postgres, lambda root: measure(root, postgres, count, rounds), options.report, quick=options.quick)
+
+    def measure_in(root: Path) -> list[Figure]:
+        url = f"sqlite:///{root}/sso.db" if options.sqlite else postgres.url()
+        return measure(root, url, 100_000 if options.quick else 1_000_000, options.rounds)
+
+    return on_postgres.run(postgres, measure_in, options.report, quick=options.quick)
 
 
 if __name__ == "__main__":

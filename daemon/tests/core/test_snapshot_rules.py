@@ -88,7 +88,9 @@ def test_only_older_files_of_the_same_series_expire(snapshots: dict[SnapshotName
         pytest.param(LastRun(0, 1), 5000, False, 5002, id="soon after a quiet time"),
         pytest.param(LastRun(0, 1), 1, False, 120, id="not more often than the interval"),
         pytest.param(LastRun(0, 1), 1, True, 10, id="a rotation does not wait for the interval"),
-        pytest.param(LastRun(0, 30, 10), 1, True, 400, id="at most a tenth of the time"),
+        pytest.param(LastRun(0, 15, 5), 1, True, 200, id="at most a tenth of the time"),
+        pytest.param(LastRun(0, 50, 10), 1, False, 211, id="more, to save a change within five minutes"),
+        pytest.param(LastRun(0, 500, 100), 1, False, 1200, id="never more than half of the time"),
     ],
 )
 def test_schedule(last: LastRun | None, changed_at: float | None, is_urgent: bool, due: float) -> None:

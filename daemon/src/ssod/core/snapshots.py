@@ -12,8 +12,10 @@ import msgspec
 MAX_SNAPSHOT_AGE = 86400.0
 # After a change, wait this long (seconds), because more changes usually follow.
 SETTLE_SECONDS = 2.0
-# Snapshots take at most this share of the time.
-MAX_BUSY_SHARE = 0.1
+# Snapshots take at most this share of the time, unless a change would then be unsaved for longer than MAX_UNSAVED_SECONDS. That
+# leaves a margin below five minutes. They never take more than the second share.
+MAX_BUSY_SHARE, MAX_HURRIED_SHARE = 0.1, 0.5
+MAX_UNSAVED_SECONDS = 270.0
 REREAD_BYTES_PER_SECOND = 2000
 CLOCK_TOLERANCE = timedelta(minutes=5)
 
@@ -178,9 +180,11 @@ def next_snapshot_time(last: LastRun | None, changed_at: float | None, interval:
         return (changed_at or 0.0) + SETTLE_SECONDS
     if changed_at is None:
         return last.started + MAX_SNAPSHOT_AGE
+    duration = last.making + last.copying
     return max(
         changed_at + SETTLE_SECONDS,
-        last.started + (last.making + last.copying) / MAX_BUSY_SHARE,
+        min(last.started + duration / MAX_BUSY_SHARE, changed_at + MAX_UNSAVED_SECONDS - duration),
+        last.started + duration / MAX_HURRIED_SHARE,
         0.0 if is_urgent else last.started + interval,
     )
 
