@@ -65,15 +65,18 @@ _raw:
 import typing as t
 
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
-    flatten_lookup_terms,
-    keep_as_text,
-    require_field_value,
-    set_lookup_options,
-    ssod_client,
-    warn_if_cached,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._bytecode import keeping_bytecode
+
+with keeping_bytecode():
+    from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
+        flatten_lookup_terms,
+        keep_as_text,
+        require_field_value,
+        set_lookup_options,
+        ssod_client,
+        warn_if_cached,
+    )
 
 
 class LookupModule(LookupBase):

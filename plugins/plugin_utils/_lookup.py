@@ -81,7 +81,7 @@ def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], giv
     lookup.set_options(var_options=known, direct=given)
     options = lookup.get_options().keys() - {"_terms"}
     if given.keys() - options:
-        # Ansible compiles each imported file again for each task and host.
+        # Each import costs time in each task and host.
         from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
 
         raise AnsibleLookupError("; ".join(misspelled_name_errors(given, options, "the option ")))

@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 import contextlib
-import dataclasses
 import functools
 import hashlib
 import os
@@ -36,8 +35,7 @@ class Address(t.NamedTuple):
         return place if self.name == self.host else f"{self.name} ({place})"
 
 
-@dataclasses.dataclass(frozen=True)
-class Endpoint:
+class Endpoint(t.NamedTuple):
     """One way to a server. Its address is computed on demand, because the variables of a host take long to load."""
 
     label: str
