@@ -95,10 +95,13 @@ def _unprivileged() -> str | None:
 
 
 class Postgres:
-    """One PostgreSQL cluster. `url` creates a new, empty database in it. With `of`, it is a standby of that cluster."""
+    """One PostgreSQL cluster. `url` creates a new, empty database in it. With `of`, it is a standby of that cluster. With
+    `durable_in`, it lies below that directory, and syncs its writes.
+    """
 
-    def __init__(self, tls: Authority | None = None, *, of: Postgres | None = None) -> None:
-        self.directory = Path(tempfile.mkdtemp(prefix="hf-pg-", dir="/dev/shm" if os.path.isdir("/dev/shm") else "/tmp"))
+    def __init__(self, tls: Authority | None = None, *, of: Postgres | None = None, durable_in: Path | None = None) -> None:
+        parent = durable_in or ("/dev/shm" if os.path.isdir("/dev/shm") else "/tmp")
+        self.directory = Path(tempfile.mkdtemp(prefix="hf-pg-", dir=parent))
         self._bin = binaries()
         self._user = _unprivileged()
         self._prefix: list[str] = []
@@ -120,6 +123,8 @@ class Postgres:
                     shutil.chown(path, self._user)
             self._settings = [*SETTINGS, "listen_addresses=127.0.0.1", f"port={self.port}", "ssl=on"]
             self._settings += [f"ssl_cert_file={certificate}", f"ssl_key_file={key}", "wal_receiver_timeout=2s"]
+        if durable_in is not None:
+            self._settings += ["fsync=on", "full_page_writes=on"]
         if of is not None:
             source = f"host={of.directory} port={of.port} user={SUPERUSER}"
             self._run("pg_basebackup", "-D", str(self._data), "-d", source, "-X", "stream", "-c", "fast", "-R", "--no-sync")
