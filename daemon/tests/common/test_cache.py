@@ -15,7 +15,7 @@ from simulation import FakeClock
 from ssod.common.cache import CACHE_BYTES_PER_KEY_NAME, CACHE_ENTRY_OVERHEAD_BYTES, Cache, CacheLimits, Key
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import CopyReader
-from ssod.db.changes import Change
+from ssod.db.changes import Change, mark_change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
 
 KEY: Key = ("app", ("in",), None)
@@ -274,3 +274,53 @@ async def test_names_in_a_key_count_toward_the_size_of_the_cache() -> None:
         store.values[key] = b""
         assert await store.read(key) == (b"", None)
         assert store.cache.get_fresh(key) == kept
+
+
+OWN = mark_change(CHANGE, "ours")
+
+
+@async_test
+async def test_written_value_survives_only_the_notifications_of_its_own_transaction() -> None:
+    store = Store()
+    store.feed.mark_connected()
+    with store.cache.writing(KEY) as keep:
+        store.feed.publish([OWN])
+        keep(b"written", "ours")
+    store.feed.publish([OWN])
+    assert (await store.read(), store.asked) == ((b"written", None), 0)
+    store.feed.publish([mark_change(CHANGE, "theirs")])
+    assert await store.read() == (b"1", None)
+
+
+@pytest.mark.parametrize("event", ["change", "change of the application", "read", "write", "new connection", "discard"])
+def test_written_value_is_not_kept_if_a_later_one_may_exist(event: str) -> None:
+    async def scenario() -> None:
+        store = Store()
+        store.feed.mark_connected()
+        with store.cache.writing(KEY) as keep:
+            if event.startswith("change"):
+                store.feed.publish([mark_change(CHANGE, "theirs") if event == "change" else Change("config", "app")])
+            elif event == "read":
+                await store.read()
+            elif event == "write":
+                with store.cache.writing(KEY):
+                    pass
+            elif event == "new connection":
+                store.feed.mark_connected()
+            else:
+                store.last_discard = 1
+            store.feed.invalidate([OWN])
+            keep(b"written", "ours")
+        assert store.cache.get_fresh(KEY) is None
+
+    asyncio.run(scenario())
+
+
+@async_test
+async def test_written_value_displaces_none_that_was_read() -> None:
+    store, other = Store(count=1), ("app", ("other",), None)
+    store.feed.mark_connected()
+    await store.read()
+    with store.cache.writing(other) as keep:
+        keep(b"written", "ours")
+    assert (store.cache.get_fresh(KEY), store.cache.get_fresh(other)) == (b"1", None)

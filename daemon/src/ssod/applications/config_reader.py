@@ -4,7 +4,7 @@ A cache keeps the encrypted values that this server has read (common/cache.py).
 """
 
 import hashlib
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Awaitable, Callable, Container, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -12,7 +12,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.access.authorizer import Permit
-from ssod.applications.config_repository import ConfigRepository, open_config_state
+from ssod.applications.config_repository import ConfigRepository, config_from_row, open_config_state
 from ssod.common.cache import Cache, CacheLimits, Key
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
@@ -21,6 +21,7 @@ from ssod.core.crypto.places import config_place
 from ssod.core.newest import RowState
 from ssod.core.rights import RowId
 from ssod.db.changes import Change
+from ssod.db.entry_writer import WrittenEntry
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
 from ssod.db.signing.tables import Plaintexts
 from ssod.errors import ConfigNotFound
@@ -72,13 +73,14 @@ class _EncryptedConfigResponse(NamedTuple):
 class _CachedConfig(NamedTuple):
     """A stored configuration, and the encrypted answers that were made from it. `responses[True]` contains the masked values,
     `responses[False]` does not. To repeat an answer, `ssod` only decrypts it. `lost_at` is when this server found that the
-    database has lost the configuration.
+    database has lost the configuration. With `is_written`, it comes from a write of this server.
     """
 
     record: ConfigRecord
     responses: dict[bool, _EncryptedConfigResponse]
     state: RowState | None
     lost_at: datetime | None = None
+    is_written: bool = False
 
     def size(self) -> int:
         return sum(map(len, self.record.envelopes.values()))
@@ -137,6 +139,26 @@ class ConfigReader(ServiceBase):
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.find_time_of_version, application.name, name, version)
 
+    def find_cached(self, application: Application, name: str) -> ConfigRecord | None:
+        """The stored configuration, if the cache has it for certain. The caller must authorise and audit its use."""
+        cached = None if self._may_have_lost_rows(application) else self._cache.get_fresh(_cache_key(application, name))
+        return cached.record if cached is not None and cached.lost_at is None else None
+
+    async def keep_written(self, application: Application, name: str, write: Awaitable[WrittenEntry]) -> WrittenEntry:
+        """Wait for a write, and keep its row, so that the first read needs no database."""
+        with self._cache.writing(_cache_key(application, name)) as keep:
+            written = await write
+            state = written.state
+            if state and state.row and state.identity == application.identity and not self._may_have_lost_rows(application):
+                record = config_from_row(state.row.columns, dict(state.row.values))
+                keep(_CachedConfig(record, {}, state, is_written=True), written.transaction)
+        return written
+
+    def _may_have_lost_rows(self, application: Application) -> bool:
+        """Only the repository knows which row counts then. Without checks, a row has no state."""
+        rights = self._node.rights
+        return not rights.is_checked or rights.lost_rows.is_likely or bool(rights.decisions.find_loss(application.name))
+
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
         plaintexts: Plaintexts = {}
         row = RowId("config", (application.name, name))
@@ -163,6 +185,9 @@ class ConfigReader(ServiceBase):
         if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
             self._cache.invalidate(Change("config", application.name, name))
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        if cached.is_written and cached.state is not None:  # as after a read from the database
+            self._node.rights.lost_rows.remember(row, cached.state)
+            self._copy.follow([row])
         envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
         if cached_at is not None or cached.lost_at is not None:  # the application may have lost a field since
             envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}

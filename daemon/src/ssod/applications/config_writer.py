@@ -5,7 +5,7 @@ from functools import partial
 
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
-from ssod.applications.config_reader import format_envelope_key_ids
+from ssod.applications.config_reader import ConfigReader, format_envelope_key_ids
 from ssod.applications.config_repository import ConfigRepository, config_not_found_error
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
@@ -23,9 +23,9 @@ from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.applications import require_declared_fields
 from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry
-from ssod.db.records import ConfigRecord
+from ssod.db.records import Application, ConfigRecord
 from ssod.db.signing.tables import Plaintexts
-from ssod.errors import InvalidValue
+from ssod.errors import InvalidValue, Rejected
 from ssod.node.context import ServiceBase, ServiceContext
 
 
@@ -37,9 +37,12 @@ def generate_values(values: Mapping[str, str], rules: Mapping[str, GenerationRul
 
 
 class ConfigWriter(ServiceBase):
-    def __init__(self, context: ServiceContext, repository: ConfigRepository, encryption: EncryptionService) -> None:
+    def __init__(
+        self, context: ServiceContext, repository: ConfigRepository, reader: ConfigReader, encryption: EncryptionService
+    ) -> None:
         super().__init__(context)
         self._repository = repository
+        self._reader = reader
         self._encryption = encryption
         self._find = Batcher(context.executor, repository.find_to_replace, lambda key: key)
         self._find_to_build_on = Batcher(context.executor, partial(repository.find_to_replace, asks_copy=True), lambda key: key)
@@ -66,7 +69,8 @@ class ConfigWriter(ServiceBase):
             values = values.decrypt(self._node.keyring_for_decryption(), place)
         require_declared_fields(application, [*values, *options.generate, *options.dates])
         values = values | generate_values(values, options.generate, self._random)  # only the transaction knows which are needed
-        before, plaintexts = await self._find_stored(application.name, name, options)
+        cached = None if dry_run else self._find_changed_in_cache(application, name, values, options)
+        before, plaintexts = cached or await self._find_stored(application.name, name, options)
         version = before.version if before else 0
         if before is not None or not options.is_cas:  # only the transaction looks for a deleted version
             require_expected_version(f"configuration {subject}", version, options.if_version)
@@ -89,7 +93,7 @@ class ConfigWriter(ServiceBase):
                 plaintexts={**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}},
             )
             is_small = sum(map(len, entry.plaintexts.values())) < MAX_BATCH_BYTES // MAX_BATCH_ITEMS
-            return await (self._write(entry) if is_small else self._write.run_alone(entry))
+            return await self._reader.keep_written(application, name, (self._write if is_small else self._write.run_alone)(entry))
 
         written = await self._encryption.write_with_current_keyring(write)
         if written.changed_names or not options.generate:
@@ -128,6 +132,25 @@ class ConfigWriter(ServiceBase):
             return stored.record.version
         permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._executor(self._repository.delete_config, application.name, name, self._author(permit), version)
+
+    def _find_changed_in_cache(
+        self, application: Application, name: str, values: Mapping[str, str], options: WriteOptions
+    ) -> tuple[ConfigRecord, Plaintexts] | None:
+        """The cached configuration, if it shows that this write goes on to the transaction, which reads and checks everything
+        again. A refusal, and the answer that nothing changes, always come from the database.
+        """
+        cached = None if options.builds_on_stored or options.dates else self._reader.find_cached(application, name)
+        if cached is None or options.if_version not in (None, cached.version) or self._node.keyring is None:
+            return None
+        try:
+            plaintexts = {
+                (field, each): self._node.keyring.decrypt(config_place(application.name, name, field), each)
+                for field, each in cached.envelopes.items()
+            }
+        except Rejected:
+            return None
+        is_same = {field: each.decode() for (field, _), each in plaintexts.items()} == values
+        return None if is_same else (cached, plaintexts)
 
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:
         stored = await (self._find_to_build_on if options.builds_on_stored else self._find)((application, name))

@@ -6,14 +6,14 @@ Like the database, the cache has ciphertexts, and never plaintext.
 
 import asyncio
 from collections import OrderedDict
-from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager, suppress
 from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
 
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Clock, CopyReader, NotInCopy
-from ssod.db.changes import Change
+from ssod.db.changes import Change, transaction_of
 from ssod.errors import DatabaseUnavailable, NotFound
 from ssod.schemas.applications import ChangeKind
 
@@ -29,9 +29,11 @@ CACHE_BYTES_PER_KEY_NAME = 50
 
 
 class _CacheEntry(Generic[V]):
-    """`exact`: the value is certainly current. `as_of`: if the entry is not exact, the last time at which it was."""
+    """`exact`: the value is certainly current. `as_of`: if the entry is not exact, the last time at which it was.
+    `transaction`: the one of this server that has written the value, if it was not read from the database.
+    """
 
-    __slots__ = ("as_of", "exact", "last_discard", "size", "value")
+    __slots__ = ("as_of", "exact", "last_discard", "size", "transaction", "value")
 
     def __init__(self, value: V, size: int, as_of: datetime, last_discard: int, *, is_fresh: bool) -> None:
         self.last_discard = last_discard
@@ -39,6 +41,7 @@ class _CacheEntry(Generic[V]):
         self.size = size
         self.as_of = as_of
         self.exact = is_fresh
+        self.transaction = ""
 
 
 class CacheLimits(NamedTuple):
@@ -69,6 +72,8 @@ class Cache(Generic[V]):
         self._entries: OrderedDict[Key, _CacheEntry[V]] = OrderedDict()
         self._keys_by_name: dict[tuple[str, str], set[Key]] = {}
         self._loads: dict[Key, asyncio.Task[V]] = {}
+        # For each running write, the transactions that have changed its key meanwhile.
+        self._writes: dict[Key, set[str]] = {}
         feed.subscribe(self)
 
     def get_fresh(self, key: Key) -> V | None:
@@ -101,6 +106,7 @@ class Cache(Generic[V]):
                 return await load_copy()
         loading = self._loads.get(key)
         if loading is None:
+            self._writes.pop(key, None)  # the reader may get a later value, whose notification is still on its way
             loading = self._loads[key] = asyncio.create_task(self._load(key, load))
             loading.add_done_callback(_ignore_task_exception)
         try:
@@ -133,9 +139,33 @@ class Cache(Generic[V]):
             self._store(key, value)
         return value
 
-    def _store(self, key: Key, value: V) -> None:
+    @contextmanager
+    def writing(self, key: Key) -> Iterator[Callable[[V, str], None]]:
+        """Enter this before the transaction begins. Call the result with the committed value and the transaction's nonce. The cache
+        keeps the value only if nothing else has happened to the key meanwhile.
+        """
+        transactions = self._writes[key] = set[str]()  # an earlier write of this key gives way
+        last_discard = self._copy.last_discard
+
+        def keep(value: V, transaction: str) -> None:
+            is_undisturbed = self._writes.get(key) is transactions and transactions <= {transaction} and key not in self._loads
+            if is_undisturbed and self._feed.is_connected and last_discard == self._copy.last_discard:
+                self._store(key, value, transaction)
+
+        if key in self._loads:
+            transactions.add("")
+        try:
+            yield keep
+        finally:
+            if self._writes.get(key) is transactions:
+                del self._writes[key]
+
+    def _store(self, key: Key, value: V, transaction: str = "") -> None:
         self._drop(key)
         self._entries[key] = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
+        if transaction:  # it must not displace a value that somebody has read
+            self._entries[key].transaction = transaction
+            self._entries.move_to_end(key, last=False)
         for name in key[1]:
             self._keys_by_name.setdefault((key[0], name), set()).add(key)
         self.add_entry_bytes(key, CACHE_ENTRY_OVERHEAD_BYTES + CACHE_BYTES_PER_KEY_NAME * len(key[1]) + self._size(value))
@@ -166,13 +196,18 @@ class Cache(Generic[V]):
             return
         for key in [key for key in self._loads if _change_affects_key(change, key)]:
             del self._loads[key]
+        transaction = transaction_of(change)
+        for key, transactions in self._writes.items():
+            if _change_affects_key(change, key):
+                transactions.add(transaction)
         if change.name:
             applications = (change.application, "")
             affected = [key for application in applications for key in self._keys_by_name.get((application, change.name), ())]
         else:
             affected = [key for key in self._entries if _change_affects_key(change, key)]
         for key in affected:
-            self._drop(key)
+            if not transaction or self._entries[key].transaction != transaction:
+                self._drop(key)
 
     def on_connected(self) -> None:
         self.on_disconnected()
@@ -181,6 +216,7 @@ class Cache(Generic[V]):
         """From now on, do not treat the present values as current. Keep them, in case the database is lost."""
         now = self._clock.now().utc
         self._loads.clear()
+        self._writes.clear()
         for entry in self._entries.values():
             if entry.exact:
                 entry.exact, entry.as_of = False, now

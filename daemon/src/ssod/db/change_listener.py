@@ -17,10 +17,12 @@ from sqlalchemy.exc import SQLAlchemyError
 from ssod.db.changes import (
     CHANGE_NOTIFY_CHANNEL,
     ORIGIN_NOTIFY_CHANNEL,
+    TRANSACTION_NOTIFY_CHANNEL,
     Change,
     TransactionChanges,
     decode_changes,
     encode_change_origin,
+    mark_change,
 )
 from ssod.db.database import Database
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
@@ -78,13 +80,16 @@ class PostgresChangeListener:
         connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
         self._schema: str = pooled.info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
+        self._transaction = ""
         is_behind_pooler = pooled.info[IS_POOLED_INFO_KEY]
         pooled.detach()
         try:
             connection.autocommit = True
             if is_behind_pooler:
                 require_notifications(connection, database.engine)
-            connection.execute(f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}")
+            connection.execute(
+                f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}; LISTEN {TRANSACTION_NOTIFY_CHANNEL}"
+            )
         except BaseException:
             connection.close()
             raise
@@ -103,7 +108,7 @@ class PostgresChangeListener:
         """Nothing to do, because PostgreSQL sends notifications."""
 
     def receive(self) -> list[Change]:
-        pgconn, payloads = self._connection.pgconn, []
+        pgconn, payloads, transactions = self._connection.pgconn, [], []
         try:
             # Read everything now, including the end of a closed connection. uvloop reports a closed connection only once, and the
             # driver does not notice it in its first read.
@@ -115,11 +120,15 @@ class PostgresChangeListener:
                 if notify.relname.decode() == ORIGIN_NOTIFY_CHANNEL:
                     self._origin = sent
                     continue
+                if notify.relname.decode() == TRANSACTION_NOTIFY_CHANNEL:
+                    self._transaction = sent.partition("\n")[0]
+                    continue
                 # Version 0.1.0 sends no origin, so its changes may be those of this environment.
                 if self._origin in (None, encode_change_origin(self._schema, sent)):
                     payloads.append(sent)
-                self._origin = None
-            changes = decode_changes(payloads)
+                    transactions.append(self._transaction)
+                self._origin, self._transaction = None, ""
+            changes = list(map(mark_change, decode_changes(payloads), transactions))
         except self._error as error:
             raise ChangesMissed(str(error).strip().partition("\n")[0]) from None
         except MSGSPEC_DECODE_ERRORS:

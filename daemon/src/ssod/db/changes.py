@@ -6,6 +6,7 @@ Servers keep copies of most data. If a transaction changes such data, it must ca
     announce_changes(connection, Change("config", application, name))
 """
 
+import os
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -20,6 +21,8 @@ CHANGE_NOTIFY_CHANNEL = "ssod"
 # be in its name or its payload. Instead, a notification on this channel names the schema of the notification that follows it.
 # PostgreSQL delivers the notifications of a transaction together and in order.
 ORIGIN_NOTIFY_CHANNEL = "ssod_origin"
+# In the same way, a notification on this channel names the transaction, so that a server can recognize its own changes.
+TRANSACTION_NOTIFY_CHANNEL = "ssod_transaction"
 # If a transaction has more changes than this, for example a bulk import, announce only which kinds of data have changed in each
 # application, because many announcements could fill PostgreSQL's queue.
 MAX_ANNOUNCED_CHANGES = 100
@@ -45,6 +48,23 @@ class Change(NamedTuple):
     name: str = ""
 
 
+class TransactionChange(Change):
+    """A change whose transaction is known, by its nonce. It equals the plain change."""
+
+    transaction = ""
+
+
+def mark_change(change: Change, transaction: str) -> Change:
+    marked = TransactionChange(*change)
+    marked.transaction = transaction
+    return marked
+
+
+def transaction_of(change: Change) -> str:
+    """Empty if it is not known."""
+    return change.transaction if isinstance(change, TransactionChange) else ""
+
+
 class TransactionChanges:
     """What a transaction has announced. `counters` has the counter in the SQLite file before and after the transaction (see
     `announce_changes`).
@@ -53,6 +73,7 @@ class TransactionChanges:
     def __init__(self) -> None:
         self.changes: list[Change] = []
         self.counters: tuple[int, int] | None = None
+        self.nonce = os.urandom(8).hex()
 
 
 def announce_changes(connection: Connection, *changes: Change) -> None:
@@ -73,7 +94,9 @@ def announce_changes(connection: Connection, *changes: Change) -> None:
 def prepare_notifications(connection: Connection, changes: Iterable[Change]) -> str:
     """To announce these changes in PostgreSQL, run NOTIFY_SQL with the result."""
     schema, notifications = connection.info[PG_SCHEMA_INFO_KEY], []
-    for sent in map(encode_change, _note_changes(connection, changes)[1]):
+    announced, new = _note_changes(connection, changes)
+    for sent in map(encode_change, new):
+        notifications.append((TRANSACTION_NOTIFY_CHANNEL, encode_change_origin(announced.nonce, sent)))
         notifications += [(ORIGIN_NOTIFY_CHANNEL, encode_change_origin(schema, sent)), (CHANGE_NOTIFY_CHANNEL, sent)]
     return msgspec.json.encode(notifications).decode()
 
@@ -83,9 +106,13 @@ def _note_changes(connection: Connection, changes: Iterable[Change]) -> tuple[Tr
     distinct = list(dict.fromkeys(changes))
     if len(distinct) > MAX_ANNOUNCED_CHANGES:
         distinct = list(dict.fromkeys(change._replace(name="") for change in distinct))
-    announced: TransactionChanges = connection.info.setdefault(_PENDING_CHANGES_INFO_KEY, TransactionChanges())
-    announced.changes += distinct
+    announced = announced_changes_of(connection)
+    announced.changes += (mark_change(change, announced.nonce) for change in distinct)
     return announced, distinct
+
+
+def announced_changes_of(connection: Connection) -> TransactionChanges:
+    return connection.info.get(_PENDING_CHANGES_INFO_KEY) or collect_announced_changes(connection)
 
 
 def collect_announced_changes(connection: Connection) -> TransactionChanges:
@@ -98,9 +125,9 @@ def encode_change(change: Change) -> str:
     return msgspec.json.encode(change).decode()
 
 
-def encode_change_origin(schema: str, sent: str) -> str:
-    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change: PostgreSQL drops equal notifications of a transaction."""
-    return f"{schema}\n{sent}"
+def encode_change_origin(origin: str, sent: str) -> str:
+    """The payload that names a schema or a nonce. It repeats the change: PostgreSQL drops equal notifications of a transaction."""
+    return f"{origin}\n{sent}"
 
 
 def decode_changes(payloads: Iterable[str]) -> list[Change]:

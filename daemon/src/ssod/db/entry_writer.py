@@ -22,7 +22,7 @@ from ssod.core.pending import TARGET_CHANGE
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
-from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change
+from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announced_changes_of
 from ssod.db.clock import as_utc
 from ssod.db.config_notes import find_certificates, note_columns, read_current_notes
 from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
@@ -87,12 +87,14 @@ class EntryWrite:
 
 
 class WrittenEntry(NamedTuple):
-    """`attributes` names the other things that have changed."""
+    """`attributes` names the other things that have changed. `state` is a configuration's new row, as a reader would find it."""
 
     version: int
     changes: Changes
     updated_at: datetime
     attributes: Sequence[str] = ()
+    state: RowState | None = None
+    transaction: str = ""
 
     @property
     def changed_names(self) -> list[str]:
@@ -202,16 +204,17 @@ def _add_write(
     envelopes = {**kept, **write.envelopes}
     row = signer.sign(table, row, stored.row if stored else None, envelopes, plaintexts)
     rows.put(table.table, row)
+    state = None
     if kind == "config":
         record = Record(version, history.last_time)
-        signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record)
+        state = signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record)
     values = value_table(kind)
     for name, envelope in write.envelopes.items():
         rows.put(values, {**key, "field": name, "key_id": context.key_id, "envelope": envelope})
     for name in stored.envelopes.keys() - kept.keys() - write.envelopes.keys() if stored else ():
         rows.delete(values, {**key, "field": name})
     rows.announce(Change(kind, write.application, write.name))
-    return WrittenEntry(version, changes, context.now, attributes)
+    return WrittenEntry(version, changes, context.now, attributes, state, announced_changes_of(history.connection).nonce)
 
 
 def _plan_notes(

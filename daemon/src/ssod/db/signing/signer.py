@@ -303,11 +303,12 @@ class RowSigner:
     def _now(self) -> int:
         return int((self._database_time or self.state.host.utc_now().timestamp()) * 1_000_000)
 
-    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record) -> None:
+    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record) -> RowState | None:
         """Give a row that this transaction has signed to the local copy, after the commit."""
         if row_id in self._written and not self._only_if_seen:
             stamp = self._written[row_id].signed_at
             self._to_remember[row_id] = RowState(stamp, max(stamp, self.decisions.generation), identity, record, row)
+        return self._to_remember.get(row_id)
 
     def commit(self) -> None:
         """Call this after the transaction has succeeded."""

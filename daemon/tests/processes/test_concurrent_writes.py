@@ -1,0 +1,73 @@
+"""Servers that keep their written rows still never go back, and keep few connections to PostgreSQL."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from functools import partial
+
+import psycopg
+import pytest
+from concurrently import run_concurrently
+from postgres import Postgres
+from servers import Fleet, Server
+from waiting import wait_for
+
+from ssod.db.engine.pool import IDLE_CONNECTIONS, WRITING_CONNECTIONS
+
+PATH = "/v1/applications/app/config"
+
+
+@pytest.fixture(scope="module")
+def pair(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
+    return shared_fleet("m1", "s1", url=postgres.url())
+
+
+def write(server: Server, name: str, password: str) -> int:
+    return int(server.ok("PUT", f"{PATH}/{name}", {"properties": {"password": password}})["version"])
+
+
+def read(server: Server, name: str) -> tuple[int, str]:
+    found = server.ok("GET", f"{PATH}/{name}?reveal=true")
+    return found["version"], found["properties"]["password"]
+
+
+def test_two_servers_that_write_one_configuration_agree_at_the_end(pair: Fleet) -> None:
+    written: dict[int, str] = {}
+
+    def work(server: Server, writer: int) -> list[tuple[int, str]]:
+        seen = [(0, "")]
+        for number in range(40):
+            version = write(server, "shared", password := f"{writer}-{number}")
+            written[version] = password
+            seen.append(read(server, "shared"))
+            assert seen[-1][0] >= max(version, seen[-2][0])
+        return seen[1:]
+
+    outcomes = run_concurrently([partial(work, server, writer) for writer, server in enumerate(pair.servers * 2)])
+    assert {each for seen in outcomes for each in seen} <= written.items() and len(written) == 160
+    wait_for(lambda: all(read(server, "shared") == max(written.items()) for server in pair.servers), "both have the last value")
+
+
+def test_written_row_gives_the_same_answer_and_an_unchanged_write_is_no_change(pair: Fleet) -> None:
+    assert [write(pair["m1"], "same", each) for each in "aabb"] == [1, 1, 2, 2]
+    ours, theirs = (server.exchange("GET", f"{PATH}/same?reveal=true") for server in pair.servers)
+    assert (ours[1], ours[0].getheader("ETag")) == (theirs[1], theirs[0].getheader("ETag"))
+    acts = [line["act"] for line in map(json.loads, pair["m1"].audit.read_text().splitlines()) if line.get("subject") == "app/same"]
+    assert (acts.count("change configuration"), acts.count("compare configuration")) == (2, 3)
+
+
+def test_writers_reuse_their_connections_and_give_them_back(pair: Fleet) -> None:
+    with psycopg.connect(pair.url.replace("+psycopg", ""), autocommit=True) as connection:
+
+        def count(column: str) -> int:
+            row = connection.execute(f"SELECT {column} FROM pg_stat_database WHERE datname = current_database()").fetchone()  # noqa: S608
+            return int(row[0]) if row else 0
+
+        def work(writer: int) -> list[int]:
+            return [write(pair["m1"], f"c{writer}", str(number)) for number in range(40)]
+
+        before = count("sessions")
+        assert run_concurrently([partial(work, writer) for writer in range(8)]) == [list(range(1, 41))] * 8
+        wait_for(lambda: count("numbackends") <= 1 + 2 * (IDLE_CONNECTIONS + 1), "each server has its three connections again")
+        assert count("sessions") - before <= 3 * WRITING_CONNECTIONS
