@@ -98,4 +98,5 @@ def test_certificate_counts_inside_json_and_with_trust_settings() -> None:
     inside = json.dumps({"certificate": pem})
     escaped = inside.replace("/", r"\/").replace("+", r"\u002B").replace("=", r"\u003d").replace(r"\n", r"\r\n")
     trusted = subprocess.check_output(["openssl", "x509", "-trustout", "-addtrust", "serverAuth"], input=pem, text=True)  # noqa: S607
-    assert [first_certificate_end(each.encode()) for each in (inside, json.dumps(inside), escaped, trusted)] == [end] * 4
+    forms = (inside, json.dumps(inside), escaped, trusted, json.dumps(pem.splitlines()), pem.replace("\n", "&#13;&#xA;"))
+    assert {first_certificate_end(each.encode()) for each in forms} == {end}

@@ -19,7 +19,9 @@ PRINCIPAL_KINDS_BY_APP_TYPE = {
 
 # Spaces and invisible characters at the beginning or end of a text. People copy them together with a name, from a web page or a
 # Windows dialog.
-_SURROUNDING_SPACE_PATTERN = re.compile(r"\A[\s{0}]+|[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"))
+_SURROUNDING_SPACE_PATTERN = re.compile(
+    r"\A[\s{0}]+|(?<![\s{0}])[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff")
+)
 
 
 def supports_mappings(kind: str) -> bool:

@@ -34,6 +34,7 @@ def open_directory(given: str) -> Iterator[Path]:
         stack.callback(os.close, _claim(directory))
         is_short = len(bytes(directory)) <= MAX_SOCKET_DIRECTORY_BYTES
         sockets = directory if is_short else stack.enter_context(scratch_directory("ssod-dev-", "/tmp"))  # noqa: S108  a private one below it
+        (sockets / MARK_FILE).touch()  # the lookups look for it there
         if not (directory / "ca.pem").exists():
             write_certificates({SERVER_NAME: directory})
         # Each start writes it again, so an edit cannot lead to another database or address.
@@ -48,6 +49,8 @@ def _claim(directory: Path) -> int:
         raise ConfigurationRefused(
             f"{directory} has a character that the URL of a database cannot have", next_step="name another one"
         )
+    if directory.is_file():
+        raise ConfigurationRefused(f"{directory} is a file", next_step="name a directory, or none")
     directory.mkdir(parents=True, exist_ok=True)
     if reason := _find_foreign_files(directory):
         raise ConfigurationRefused(

@@ -416,7 +416,7 @@ def test_dotenv_file_is_stored_without_expansion(config_ssod: FakeSsod, ssoctl: 
         (f"A={CANARY} #1\n", "line 1 has a # that begins a comment"),
         (f'A="{CANARY}\\bc"\n', "control character in A"),
         ("# nothing\n", "has no values"),
-        (f"A = #{CANARY}\n", "line 1 has a # that begins a comment"),
+        *((f"A{each}{CANARY}\n", "line 1 has a # that begins a comment") for each in (" = #", "= # ", "=a\xa0# ")),
         (f'A="{CANARY}\\$x"\n', "systemd and Compose drop the backslash"),
         (f"A='\\\\{CANARY}'\n", "systemd and Compose keep"),
         pytest.param("A=" + "a" * (MAX_FIELD_VALUE_LENGTH + 1), "line 1 has a value of more than", id="long"),
@@ -432,8 +432,10 @@ def test_doubtful_dotenv_file_is_refused_without_quoting_it(config_ssod: FakeSso
 @pytest.mark.parametrize(
     ("written", "warning"),
     [
-        *((each, "systemd takes a comment") for each in ("a # b", "'a' # b", " # b")),
-        *((each, "systemd reads a backslash") for each in (r"a\b", r'"a\nb"', r"'a\'b'")),
+        *((each, "systemd takes a comment") for each in ("a # b", "'a' # b")),
+        *((each, "reads a backslash") for each in (r'"\0123"', r"a\b", r'"a\nb"', r"'a\'b'")),
+        ('"a\r\nb"', "a Windows line end"),
+        ("a\xa0", "an unusual space"),
         *((each, "Compose expands") for each in ("a$b", '"${b}"', "a$$")),
         *((each, "") for each in ("a#b", "'a$b #c \\n'", r'"a\"\\n #b"', "a$", "'a\n #b'")),
     ],

@@ -8,6 +8,7 @@ from pathlib import Path
 import typer
 
 from ssod.cli.common.client import SocketTransport, SsodClient, Transport
+from ssod.cli.common.output import warn
 from ssod.cli.common.steps import ChangeStepLog
 from ssod.cli.fast.fastpath import DEFAULT_SOCKET
 
@@ -32,6 +33,10 @@ class CliSession:
         """A client host uses TLS. An SSO server uses its socket, even if it has a client.toml for its deliveries."""
         is_client = os.path.exists(CLIENT_CONFIG) and not os.path.exists(SERVER_CONFIG)
         if self.socket != Path(DEFAULT_SOCKET) or not (is_client or os.environ.get(CLIENT_CONFIG_VARIABLE)):
+            if os.environ.get(CLIENT_CONFIG_VARIABLE) and os.environ.get("SSOD_SOCKET") == str(self.socket):
+                warn(
+                    f"this uses the server at {self.socket}, and not those of {CLIENT_CONFIG_VARIABLE}. For those, unset SSOD_SOCKET"
+                )
             return SocketTransport(self.socket)
         from ssod.cli.common.tls_transport import TlsTransport  # slow to import, and a server does not need it
 

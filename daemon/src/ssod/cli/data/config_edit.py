@@ -1,12 +1,13 @@
 """`ssoctl config edit`: the rounds between the editor and the server. It never overwrites a change that the person has not seen."""
 
 import re
+import sys
 from collections.abc import Callable, Iterable, Mapping
 
 from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import CliError, CommandRefused, ProblemError, UsageError
 from ssod.cli.common.output import echo, print_error, warn
-from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
+from ssod.cli.common.prompts import is_output_on_terminal
 from ssod.cli.data.editor import Editor, open_editor
 from ssod.cli.formats.csv_reader import InputLineError
 from ssod.cli.formats.values_yaml import read_values, write_values
@@ -118,4 +119,7 @@ def _ask_for_another_round(error: CliError) -> None:
     if not is_output_on_terminal():
         raise error
     print_error(error)
-    confirm_on_tty("open your text in the editor again")
+    with open("/dev/tty", encoding="utf-8", errors="replace") as keyboard:
+        print("Open your text in the editor again? With no, it is lost. [Y/n] ", end="", file=sys.stderr, flush=True)
+        if (answer := keyboard.readline()).strip().lower() in ("n", "no") or not answer:
+            raise CommandRefused("nothing was changed")

@@ -23,9 +23,9 @@ MAX_PROBLEMS = 20
 _DESCRIPTION = "the configuration"
 _OPENING_QUOTE = re.compile(r"""^[^#=\n]*=[^\S\r\n]*['"]""", re.MULTILINE)
 _ESCAPE_OR_QUOTE = re.compile(r"""\\.|['"]""", re.DOTALL)
-_COMMENT = re.compile(r"[ \t]#")
+_COMMENT = re.compile(r"[^\S\r\n]#")
 # A comment that may have cut a value, as in `PASSWORD=abc #1`. Real comments have a space after the #.
-_SUSPICIOUS_COMMENT = re.compile(r"[ \t]#(?!gitleaks:allow)[^\s#]")
+_SUSPICIOUS_COMMENT = re.compile(r"[ \t]#(?!gitleaks:allow)[^\s#]|[^ \t]#")
 _VARIABLE = re.compile(r"\$[\w{$]")
 
 
@@ -40,7 +40,8 @@ class _Written(NamedTuple):
 
 def read_dotenv(path: Path) -> dict[str, str]:
     """Raises UsageError, which names the lines that are not NAME=VALUE. python-dotenv alone would skip such lines."""
-    text = _read_text(path)
+    content = read_file_or_stdin(path, _DESCRIPTION)
+    text, has_crlf = _decode(content, path), b"\r" in content
     values: dict[str, str] = {}
     problems: list[str] = []
     differences: dict[str, list[str]] = {}
@@ -53,7 +54,7 @@ def read_dotenv(path: Path) -> dict[str, str]:
             )
         elif binding.key is not None and binding.value is not None:
             values[binding.key] = binding.value
-            for difference in _list_differences(written):
+            for difference in _list_differences(written, has_crlf=has_crlf):
                 differences.setdefault(difference, []).append(binding.key)
         if len(problems) == MAX_PROBLEMS:
             problems.append("the later lines were not read")
@@ -71,9 +72,9 @@ def read_dotenv(path: Path) -> dict[str, str]:
     return values
 
 
-def _read_text(path: Path) -> str:
+def _decode(content: bytes, path: Path) -> str:
     try:
-        text = decode_file(read_file_or_stdin(path, _DESCRIPTION))
+        text = decode_file(content)
     except NotText as error:
         raise UsageError(f"{_DESCRIPTION} in {path} cannot be read: {error}", next_step="nothing was changed") from None
     # python-dotenv needs a hundred bytes for each character in quotes. An escape has two characters.
@@ -114,7 +115,8 @@ def _find_problem(binding: Binding, written: _Written, earlier: dict[str, str]) 
     problems = {
         f"sets {binding.key} a second time": binding.key in earlier,
         f"has a value of more than {MAX_FIELD_VALUE_LENGTH:,} characters": len(binding.value) > MAX_FIELD_VALUE_LENGTH,
-        "has a # that begins a comment, but may be a part of the value": _SUSPICIOUS_COMMENT.match(written.comment),
+        "has a # that begins a comment, but may be a part of the value": not written.quote
+        and (_SUSPICIOUS_COMMENT.match(written.comment) or (written.comment and not binding.value)),
         r"has \$ in double quotes, where systemd and Compose drop the backslash": written.quote == '"' and "$" in written.escaped,
         r'has \\ in single quotes, which systemd and Compose keep. Write "\\\\" for two backslashes': (
             written.quote == "'" and "\\" in written.escaped
@@ -123,11 +125,14 @@ def _find_problem(binding: Binding, written: _Written, earlier: dict[str, str]) 
     return next((message for message, is_found in problems.items() if is_found), None)
 
 
-def _list_differences(written: _Written) -> list[str]:
-    other_escapes = {"": written.escaped, "'": {"'"}, '"': set("abfnrtv'`\n")}[written.quote]
+def _list_differences(written: _Written, *, has_crlf: bool) -> list[str]:
+    other_escapes = {"": written.escaped, "'": {"'"}, '"': set("0abfnrtv'`\n")}[written.quote]
     differences = {
         "systemd takes a comment for a part of the value": written.comment,
-        "systemd reads a backslash differently": written.escaped & other_escapes,
+        "systemd or Compose reads a backslash differently": written.escaped & other_escapes,
+        "systemd and Compose keep a Windows line end inside quotes": has_crlf and written.quote and "\n" in written.text,
+        "systemd keeps an unusual space around a value": not written.quote
+        and written.text.strip() != written.text.strip(" \t\r\n"),
         "Compose expands a $": written.quote != "'" and _VARIABLE.search(written.text),
     }
     return [message for message, is_found in differences.items() if is_found]

@@ -12,9 +12,9 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 # The environment's CA puts this organizational unit into the subject of ssod's certificates, and of no others.
 SSOD_MARK = "Holdfast ssod"
-_PEM_CERTIFICATE = re.compile(rb"-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([A-Za-z0-9+/=\s\\]+)-----END")
-# Inside JSON, line ends are escaped. Some programs also escape a slash, a plus sign or an equals sign.
-_JSON_ESCAPE = re.compile(rb"\\+(?:u00([0-9A-Fa-f]{2})|[nrt])?")
+_PEM_CERTIFICATE = re.compile(rb"""-----BEGIN[\s\\]+(?:TRUSTED |X509 )?CERTIFICATE-----([A-Za-z0-9+/=\s\\&#;,"']+)-----END""")
+# Inside JSON and XML, line ends are escaped. Some programs also escape a slash, a plus sign or an equals sign in JSON.
+_ESCAPE = re.compile(rb"\\+(?:u00([0-9A-Fa-f]{2})|[nrt])?|&#(?:1[03]|x0?[AaDd]);")
 
 
 def public_key_hash(certificate: x509.Certificate) -> str:
@@ -47,7 +47,7 @@ def first_certificate_end(text: bytes) -> datetime | None:
     ends = []
     for body in _PEM_CERTIFICATE.findall(text):
         with suppress(ValueError, x509.InvalidVersion):
-            der = base64.b64decode(_JSON_ESCAPE.sub(lambda match: bytes.fromhex((match[1] or b"").decode()), body))
+            der = base64.b64decode(_ESCAPE.sub(lambda match: bytes.fromhex((match[1] or b"").decode()), body))
             ends.append(x509.load_der_x509_certificate(_first_der_element(der)).not_valid_after_utc)
     return min(ends, default=None)
 
