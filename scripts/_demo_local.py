@@ -41,8 +41,8 @@ def print_title(text: str) -> None:
     print(f"\n\033[1m{text}\033[0m", flush=True)
 
 
-def die_with_parent() -> None:
-    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+def die_with_parent(number: int = signal.SIGKILL) -> None:
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, number)
 
 
 class Servers:
@@ -96,9 +96,15 @@ class Servers:
         command = [sys.executable, "-m", "ansible", "playbook", "-i", str(self._root / "hosts.json"), f"samples/local/{name}"]
         environment = os.environ | {"ANSIBLE_HOME": str(self._root / "ansible"), "ANSIBLE_REMOTE_TMP": str(self._root / "ansible")}
         # Ansible refuses a terminal that does not block, so it gets a pipe.
-        with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
-            for line in filter(str.strip, run.stdout or ()):
-                print(f"    {line.rstrip().rstrip('* ')}", flush=True)
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        with subprocess.Popen(command, env=environment, text=True, preexec_fn=die_with_parent, **streams) as run:  # noqa: PLW1509  no threads
+            try:
+                for line in filter(str.strip, run.stdout or ()):
+                    print(f"    {line.rstrip().rstrip('* ')}", flush=True)
+            except KeyboardInterrupt:
+                run.terminate()  # it then ends its workers
+                run.wait()
+                raise
         if run.returncode != 0:
             raise DemoFailed(f"samples/local/{name} has failed")
 
@@ -134,6 +140,8 @@ def show(servers: Servers) -> None:
 def main() -> None:
     started = time.monotonic()
     os.umask(0o077)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    die_with_parent(signal.SIGTERM)
     # The path of a socket must be short, and TMPDIR may not be.
     with scratch_directory("holdfast-demo-", "/tmp") as root:
         servers = Servers(root)

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible.inventory.group import Group
 from ansible.utils.display import Display
+from ansible.vars.plugins import get_vars_from_inventory_sources
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import first_dns_name, load_certificates
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
@@ -16,9 +18,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import environment_variables, find_endpoints, remote_reader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import CertificateFiles, find_certificate_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_unused_definitions, find_variables
 
 NO_CERTIFICATE = "sso_lookup_certificate is not set, so the lookups work only on an SSO server (docs/guide/move-from-ansible-vault.md)"
+NATIVE_TYPES = "Plays with ansible-core before 2.19 need `jinja2_native = true` to get all types back."
 
 
 class ActionModule(ControlNodeAction):
@@ -40,44 +44,54 @@ class ActionModule(ControlNodeAction):
         found = find_variables(hosts, options["prefix"], options["names"], options["application"], options["config"])
         if found.errors:
             return refusal(found.errors, NOTHING_CHANGED)
-        # The lookups will run for the hosts that have the variables, so use the certificate of these hosts.
-        owners = (each for each in hosts.values() if "sso_lookup_certificate" in each and any(name in each for name in found.lines))
-        self._variables = next(owners, {})
         try:
-            certificate = self._find_certificate()
-            reader = certificate and remote_reader(certificate, find_endpoints(self._lookup_servers(), self._task_vars), self._loader)
+            readers = self._open_readers(each for each in hosts.values() if any(name in each for name in found.lines))
         except SsodError as error:
             return refusal([error.full_message()], NOTHING_CHANGED)
-        user = _principal(files.read(certificate.certificate)) if certificate else f"user:{options['caller']}"
+        user = _principal(files.read(next(iter(readers)).certificate)) if readers else f"user:{options['caller']}"
         arguments = {name: options[name] for name in ("application", "overwrite", "caller")}
         result = self._execute_module(module_args={**arguments, "configs": found.configs, "user": user}, task_vars=self._task_vars)
         result.pop("invocation", None)
         if result.get("failed"):
             return result
-        if reader and not self._task.check_mode:
-            try:
-                for config, values in found.configs.items():
-                    stored = reader.get("applications", options["application"], "config", config, reveal="true")["properties"]
-                    if not values.items() <= stored.items():
-                        raise SsodError("version-conflict", "they get other values", "run this again")
-            except SsodError as error:
-                return {**result, "failed": True, "msg": f"The values are stored, but lookups do not work yet: {error.full_message()}"}
-        for warning in found.warnings + ([] if reader else [NO_CERTIFICATE]):
+        try:
+            for reader in () if self._task.check_mode else readers.values():
+                _read_back(reader, options["application"], found.configs)
+        except SsodError as error:
+            return {**result, "failed": True, "msg": f"The values are stored, but lookups do not work yet: {error.full_message()}"}
+        unused = find_unused_definitions(self._read_group_variables(), hosts, options["prefix"], options["names"])
+        for warning in found.warnings + unused + ([] if readers else [NO_CERTIFICATE]):
             Display().warning(warning)
         lines = list(found.lines.values())
         heading = "After a run without --check, these lines will replace the variables:" if self._task.check_mode else "Replace the variables with these lines:"
+        notes = [NATIVE_TYPES] if any(" | from_" in line for line in lines) else []
         # A task would print them as JSON, with backslashes that nobody can paste.
-        Display().display("\n".join([*result["summary"], heading, "", *lines, ""]))
+        Display().display("\n".join([*result["summary"], *notes, heading, "", *lines, ""]))
         return {**result, "lines": lines}
 
-    def _find_certificate(self) -> CertificateFiles | None:
-        get = self._variables.get
-        name = get("sso_lookup_certificate")
-        return find_certificate_files(name, get("sso_lookup_key"), get("sso_lookup_ca"), environment_variables(self._task_vars, get)) if name else None
+    def _open_readers(self, owners: t.Iterable[t.Mapping[str, t.Any]]) -> dict[CertificateFiles, RemoteReader]:
+        """The lookups will run for the hosts that have the variables, so each certificate of these hosts must work."""
+        readers = {}
+        for get in (each.get for each in owners if each.get("sso_lookup_certificate")):
+            paths = find_certificate_files(
+                get("sso_lookup_certificate"), get("sso_lookup_key"), get("sso_lookup_ca"), environment_variables(self._task_vars, get)
+            )
+            if paths not in readers:
+                servers = get("sso_lookup_servers") or []
+                endpoints = find_endpoints(servers.split(",") if isinstance(servers, str) else list(servers), self._task_vars)
+                readers[paths] = remote_reader(paths, endpoints, self._loader)
+        return readers
 
-    def _lookup_servers(self) -> list[str]:
-        servers = self._variables.get("sso_lookup_servers") or []
-        return servers.split(",") if isinstance(servers, str) else list(servers)
+    def _read_group_variables(self) -> dict[str, t.Mapping[str, t.Any]]:
+        """What the files of each group define, whether or not a host gets it."""
+        sources = self._task_vars["ansible_inventory_sources"]
+        return {name: get_vars_from_inventory_sources(self._loader, sources, [Group(name)], "task") for name in self._task_vars["groups"]}
+
+
+def _read_back(reader: RemoteReader, application: str, configs: t.Mapping[str, t.Mapping[str, str]]) -> None:
+    for config, values in configs.items():
+        if not values.items() <= reader.get("applications", application, "config", config, reveal="true")["properties"].items():
+            raise SsodError("version-conflict", "they get other values", "run this again")
 
 
 def _principal(pem: bytes) -> str:

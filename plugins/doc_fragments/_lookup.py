@@ -62,7 +62,7 @@ notes:
     treats a value as secret only in options that are declared C(no_log), such as those of this collection's modules. Set C(no_log=true) on
     every other task that uses a value, and do not keep it in a registered variable or a cached fact.
   - A value is always text. Ansible does not evaluate it as a template.
-  - The lookups work with ansible-core 2.16 or newer. Before 2.19, read a value that looks like JSON with O(field), because Ansible changes it
-    inside a dictionary.
+  - The lookups work with ansible-core 2.16 or newer. Before 2.19, set C(jinja2_native), or else Ansible changes a value that looks like
+    JSON in a loop, a list or a dictionary.
   - In a test, the variable C(sso_mock_values) can take the place of the servers.
 """

@@ -27,6 +27,8 @@ DROPIN = "holdfast-credentials.conf"
 # Patterns for the shell and for glob.
 DROPINS, CREDENTIALS = f"{UNITS_DIRECTORY}/*.d/holdfast-credentials*.conf", f"{CREDENTIALS_DIRECTORY}/*/*"
 
+REAL_SETUP_PATHS = (CONFIG_FILE, "/etc/ssoctl/tls", "/etc/ssod")
+
 # The file is right in these states, although its unit may still use the old one.
 DELIVERED_STATES = ("current", "pending", "unit-failed")
 
@@ -53,7 +55,7 @@ class Request(t.NamedTuple):
 
 def find_real_setup() -> str:
     """A file that shows that this machine is a client or an SSO server. Empty if it is neither."""
-    return next(filter(os.path.lexists, (CONFIG_FILE, "/etc/ssoctl/tls", "/etc/ssod")), "")
+    return next(filter(os.path.lexists, REAL_SETUP_PATHS), "")
 
 
 def file_mode(path: str) -> int:

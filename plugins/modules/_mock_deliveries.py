@@ -107,24 +107,39 @@ def write_file(module: AnsibleModule, entry: t.Mapping[str, t.Any], file: File) 
 
 
 def apply_changes(module: AnsibleModule, changes: t.Sequence[tuple[t.Mapping[str, t.Any], File]], absent: t.Sequence[str]) -> None:
-    for entry, file in changes:
-        write_file(module, entry, file)
-    for path in absent:
-        os.unlink(path)
-    for check in {tuple(entry["check"]) for entry, _file in changes if entry["check"]}:
+    """After a failure, the old files come back, so that the next run fails too."""
+    before = [(entry, read_file(entry["dest"])) for entry, _file in changes]
+    try:
+        for entry, file in changes:
+            write_file(module, entry, file)
+        for path in absent:
+            os.unlink(path)
+        activate(module, [entry for entry, _file in changes], bool(absent))
+    except OSError:
+        for entry, old in before:
+            if old is not None:
+                write_file(module, {**entry, "validate": ()}, old)
+            elif os.path.exists(entry["dest"]):
+                os.unlink(entry["dest"])
+        raise
+
+
+def activate(module: AnsibleModule, entries: t.Sequence[t.Mapping[str, t.Any]], has_removed: bool) -> None:
+    for check in {tuple(entry["check"]) for entry in entries if entry["check"]}:
         run(module, check)
     if not os.path.exists(SYSTEMD_IS_RUNNING):
         return
-    if absent or any(entry["credential"] for entry, _file in changes):
+    if has_removed or any(entry["credential"] for entry in entries):
         run(module, ["systemctl", "daemon-reload"])
-    for verb, unit in {(entry["action"]["verb"], entry["action"]["unit"]) for entry, _file in changes if entry["action"]}:
+    for verb, unit in {(entry["action"]["verb"], entry["action"]["unit"]) for entry in entries if entry["action"]}:
         if module.run_command(["systemctl", "is-active", "--quiet", unit])[0] == 0:
             run(module, ["systemctl", verb, unit])
 
 
 def refuse_missing_units(module: AnsibleModule, entries: t.Iterable[t.Mapping[str, t.Any]]) -> None:
     """As a real delivery does. Raises OSError."""
-    for unit in sorted({entry["action"]["unit"] for entry in entries if entry["action"]}):
+    units = {unit for entry in entries for unit in (entry["unit"], (entry["action"] or {}).get("unit")) if unit and "@." not in unit}
+    for unit in sorted(units):
         if module.run_command(["systemctl", "show", "--value", "--property=LoadState", unit])[1].strip() == "not-found":
             raise OSError(f"this host has no unit {unit}. Next: create it first")
 

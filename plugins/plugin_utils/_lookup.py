@@ -38,6 +38,9 @@ if t.TYPE_CHECKING:
 
 LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_key", "sso_lookup_ca", "sso_lookup_servers")
 
+# As in dev/files.py of ssod.
+DEVELOPMENT_MARK_FILE = "holdfast-dev"
+
 # To decrypt a key takes longer than a request.
 _tls_contexts: dict[CertificateFiles, ssl.SSLContext] = {}
 
@@ -52,12 +55,14 @@ def keep_as_text(value: t.Any) -> t.Any:
         return value
     from ansible.utils.native_jinja import NativeJinjaText
 
-    if isinstance(value, str):
-        return NativeJinjaText(value)
-    # A variable with the whole dictionary loses the types of its values.
-    for field in (field for field, each in value.items() if isinstance(each, str) and (each.startswith(("{", "[")) or each in ("True", "False"))):
-        Display().warning(f"ansible-core {ansible_version} may change the value of {field}, which looks like data: read it with field='{field}'")
-    return {field: keep_as_text(each) for field, each in value.items()}
+    if not isinstance(value, str):
+        return {field: keep_as_text(each) for field, each in value.items()}
+    if (value.startswith(("{", "[")) or value in ("True", "False")) and not C.DEFAULT_JINJA2_NATIVE:
+        Display().warning(
+            f"a value of Holdfast looks like data. The lookup keeps it as text, but ansible-core {ansible_version} changes it in a loop, or in a"
+            " variable that is a list or a dictionary. To prevent that, set jinja2_native = true in ansible.cfg"
+        )
+    return NativeJinjaText(value)
 
 
 def require_supported_ansible(version: str) -> None:
@@ -80,6 +85,7 @@ def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], giv
         known.pop("sso_lookup_certificate", None)
     lookup.set_options(var_options=known, direct=given)
     options = lookup.get_options().keys() - {"_terms"}
+    given = {name: each for name, each in given.items() if name != "wantlist"}  # before 2.19, `with_` passes it on
     if given.keys() - options:
         # Each import costs time in each task and host.
         from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
@@ -115,19 +121,20 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
             paths = find_certificate_files(certificate, lookup.get_option("key"), lookup.get_option("ca"), environment_variables(variables, variable))
             yield remote_reader(paths, endpoints, lookup._loader)
         else:
-            yield _socket_client(lookup.get_option("socket"))
+            yield _socket_client(lookup.get_option("socket"), variables)
     except SsodError as error:
         # Drop the cause, because Ansible would print the whole chain, with the same text twice.
         raise AnsibleLookupError(error.full_message()) from None
 
 
 def _find_mock_values(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> MockValues | None:
-    """A lookup runs on the control node. So it can examine its host only if that is the control node."""
-    from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import find_real_setup
     from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import find_mock_values, refuse_mock_values
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import probe_real_setup
 
     mock = find_mock_values(variables, lookup._templar.template)
-    if mock and str(lookup._templar.template(variables.get("ansible_connection"))).endswith("local") and (path := find_real_setup()):
+    if mock and lookup.get_option("servers"):
+        raise refuse_mock_values(["the option servers names an SSO server"])
+    if mock and (path := probe_real_setup(variables, lookup._templar.template)):
         raise refuse_mock_values([f"this host is a real client or server: it has {path}"])
     return mock
 
@@ -160,7 +167,12 @@ def _find_hostvars(variables: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
     return of_task["hostvars"] if "hostvars" in of_task else collections.defaultdict(dict)
 
 
-def _socket_client(path: str) -> SsodClient:
+def _socket_client(path: str, variables: t.Mapping[str, t.Any]) -> SsodClient:
+    if os.path.exists(os.path.join(os.path.dirname(path), DEVELOPMENT_MARK_FILE)):
+        if variables.get("groups", {}).get("sso_servers"):
+            next_step = "unset SSOD_SOCKET, or use an inventory without the group sso_servers"
+            raise SsodError("not-allowed", f"{path} is the socket of `ssod --dev`, and the inventory has real SSO servers", next_step)
+        Display().warning("the values of Holdfast in this run are not real: they come from `ssod --dev`")
     if path == DEFAULT_SSOD_SOCKET and not os.path.exists(os.path.dirname(path)):
         raise SsodError(
             "ssod-unreachable",

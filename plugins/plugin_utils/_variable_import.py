@@ -77,6 +77,26 @@ def find_variables(hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, na
     return found
 
 
+def find_unused_definitions(
+    groups: t.Mapping[str, t.Mapping[str, t.Any]], hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, names: t.Collection[str]
+) -> list[str]:
+    """Warnings of the values in `groups` that none of the `hosts` gets. A line would replace such a value, although it is not stored."""
+
+    def is_used(name: str, value: object) -> bool:
+        try:
+            plain = _to_plain(value)
+        except (AnsibleError, _Unfit):
+            return False
+        is_template = re.search("{[{%]", repr(plain))  # its values are elsewhere, or the hosts have them
+        return any(name in each and (is_template or _to_plain(each[name]) == plain) for each in hosts.values())
+
+    warnings = []
+    for group, variables in groups.items():
+        if unused := [name for name, value in variables.items() if (name in names or (prefix and name.startswith(prefix))) and not is_used(name, value)]:
+            warnings.append(f"NOT IMPORTED: no host of this run gets these values of group_vars/{group}, so keep them there: {', '.join(unused)}")
+    return warnings
+
+
 def _list_warnings(names: t.Iterable[str], varying: t.Sequence[str], entry: str) -> list[str]:
     warnings = [f"keep {name} in ansible-vault if it sets up or restores Holdfast: no lookup works then" for name in names if _HOLDFAST_VARIABLE.search(name)]
     if varying:

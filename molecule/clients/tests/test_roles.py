@@ -124,13 +124,21 @@ def test_mock_values_reach_only_a_host_that_is_no_client(env: Environment, proje
     env.ssh("pg1", f"printf '{unit}' >/etc/systemd/system/billing.service; systemctl start billing")
     write_play(project / "mock.yml", hosts="pg1", vars=variables, roles=["holdfast.sso.client", "reports"])
     write_play(project / "mock_on_client.yml", vars=variables, roles=["reports"])
+    lookup = {"debug": {"msg": "{{ lookup('holdfast.sso.config', 'billing/db', field='user') }} value"}}
+    write_play(project / "mock_lookup.yml", lookup, hosts=f"pg1,{HOST}", vars=variables)
+    checked = {"holdfast.sso.delivery": {"template": "roles/reports/templates/reports.j2", "dest": "/etc/reports/b.conf", "check": "false"}}
+    write_play(project / "mock_check.yml", checked, hosts="pg1", vars=variables | {"role_name": "none"})
     monkeypatch.setenv("HOLDFAST_MOCK", "1")
     with env.using(inventories=[hosts]):
         assert "this host is a real client" in env.run_failing_playbook(project / "mock_on_client.yml").text
+        printed = env.run_failing_playbook(project / "mock_lookup.yml").text
+        assert "this host is a real client" in printed and printed.count("mock value") == 1
         assert env.run_playbook(project / "mock.yml", "--check").changed
         assert env.ssh("pg1", "test -e /etc/ssoctl || echo absent") == "absent\n"
         assert "are not real" in env.run_playbook(project / "mock.yml").text
         assert env.run_playbook(project / "mock.yml").changes == []
+        assert "`false` has ended with 1" in env.run_failing_playbook(project / "mock_check.yml").text
+        assert env.ssh("pg1", "ls /etc/reports") == "a.conf\n"
     wait_for(lambda: env.ssh("pg1", "cat /etc/reports/a.conf /run/second") == "reports mock\nmock", "the unit has read its credential")
     env.ssh("pg1", "systemctl stop billing; rm -r /etc/ssoctl /etc/reports /etc/systemd/system/billing.service*")
 

@@ -102,7 +102,9 @@ def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop
 
 
 def test_values_of_each_host_move_in_one_run(jobs: Jobs, laptop: Laptop) -> None:
+    (laptop.inventory / "group_vars/ungrouped.yml").write_bytes(laptop.vault.encrypt(f"own_keys: [{CANARY}]"))
     printed = laptop.run("ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing -e sso_variables=own_keys")
+    assert "group_vars/ungrouped, so keep them there: own_keys" in " ".join(printed.split())
     for host in WEB[:2]:
         (laptop.inventory / f"host_vars/{host}.yml").write_text(re.findall("(?m)^own_keys: .*", printed)[0])
     check = {"ansible.builtin.assert": {"that": "own_keys[1] == inventory_hostname"}}

@@ -64,7 +64,7 @@ def _with_content(entry: t.Mapping[str, t.Any], content: bytes) -> dict[str, t.A
 
 
 def list_credential_files(name: str) -> list[str]:
-    """The drop-in and the file of the delivery with this name. The role client removes both if the host becomes a real client."""
+    """The drop-in and the file of the delivery with this name. The first real delivery to the host removes both."""
     unit, _colon, credential = name.rpartition(":")
     paths = [f"{UNITS_DIRECTORY}/{unit}.d/holdfast-credentials-mock-{credential}.conf", f"{CREDENTIALS_DIRECTORY}/{unit}/{credential}"]
     return [] if name.startswith("/") else paths

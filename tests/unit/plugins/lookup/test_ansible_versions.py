@@ -63,6 +63,7 @@ def test_values_reach_files_unchanged(project: pathlib.Path, tmp_path: pathlib.P
         {"set_fact": {"seen": {name: f"{{{{ {name} }}}}" for name in names}}},
         {"copy": {"content": "{{ v0 }}", "dest": f"{tmp_path}/v0"}},
         {"copy": {"content": "= {{ seen | to_json }}", "dest": f"{tmp_path}/seen"}},
+        {"assert": {"that": "item['3'] == '012345'"}, "with_holdfast.sso.config": ["app/main"]},
         {"assert": {"that": [f"{data[2]}[80] is string", f"ansible_version.full.startswith('{version}')"]}},
     ]
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "web1", "gather_facts": False, "tasks": tasks}]))

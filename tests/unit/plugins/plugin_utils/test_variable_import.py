@@ -10,7 +10,7 @@ import datetime
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables
+from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_unused_definitions, find_variables
 
 
 def test_variables_are_taken_by_prefix_and_by_name_from_the_hosts_that_have_them() -> None:
@@ -58,6 +58,12 @@ def test_unfit_variable_is_refused_without_its_value(hosts: dict[str, t.Any], na
     (error,) = find_variables(hosts, "v_", names, "app", "main").errors
     assert reason in error
     assert "canary" not in error
+
+
+def test_value_that_no_host_gets_is_named() -> None:
+    groups = {"all": {"v_a": "default", "v_b": "{{ x }}", "other": 1}, "web": {"v_a": "own"}, "empty": {"v_c": "canary"}}
+    warnings = find_unused_definitions(groups, {"web1": {"v_a": "own", "v_b": "x"}}, "v_", [])
+    assert [each.partition("group_vars/")[2] for each in warnings] == ["all, so keep them there: v_a", "empty, so keep them there: v_c"]
 
 
 def test_nothing_is_imported_without_a_prefix_or_a_name() -> None:
