@@ -8,8 +8,8 @@ minor_changes:
   - import_variables - takes dictionaries, lists, numbers, booleans, and values that differ between hosts.
   - lookups - work with ansible-core 2.16 and 2.18, and keep a value that looks like JSON as text.
 breaking_changes:
-  - ssoctl - ``--format dotenv`` refuses a value that begins with a space and ``#``, ``\$`` in double quotes, and ``\\`` in single quotes. It stored another value than
-    systemd and Docker Compose read. Other lines that they read differently get a warning.
+  - ssoctl - ``--format dotenv`` refuses a value that begins with a space and ``#``, ``\$`` in double quotes, and ``\\`` in single quotes.
+    It stored another value than systemd and Docker Compose read. Other lines that they read differently get a warning.
 bugfixes:
   - ssoctl - a long value in a ``.env`` file no longer exhausts the memory, and an error names at most 20 lines.
   - ssoctl - names a key that ansible-vault or a passphrase has encrypted, instead of ``PEM lib``.
