@@ -133,7 +133,7 @@ def _start_node(stack: contextlib.ExitStack, directory: Path, storage: str) -> t
             {"tcp": {"address": address, "cluster_address": cluster, "tls_disable": True}},
             {"unix": {"address": f"{directory}/socket"}},
         ],
-        "audit": [{"file": {"log": {"options": {"file_path": f"{directory}/audit"}}}}],
+        "audit": [{"type": "file", "path": "log", "options": {"file_path": f"{directory}/audit"}}],
         "api_addr": f"http://{address}",
         "cluster_addr": f"https://{cluster}",
     }

@@ -4,16 +4,16 @@ found here must never grant anything.
 
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
+from typing import Any
 
 import msgspec
-from sqlalchemy import Connection, func, select, text
+from sqlalchemy import Connection, Row, func, select, text
 
 from ssod.core.clock_watch import JUMP_TOLERANCE
 from ssod.core.history import DEFAULT_HISTORY_LIMITS, change_records_expire_before
 from ssod.core.newest import Found, Known, Record, RowState, is_replaced, is_same
 from ssod.core.rights import RowId
 from ssod.db import schema as t
-from ssod.db.bulk import is_any_pair
 from ssod.db.clock import read_database_microseconds
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
@@ -26,18 +26,28 @@ _SAME_TRANSACTION = 1_000_000
 
 _H = t.history.c
 _COLUMNS = "h.application, h.name, h.version, h.at, h.action"
+# Each key has an application, a name and a range of versions. Until PostgreSQL has analysed the table, only the order keeps it from
+# reading the application's whole history for each key, through the index of the times.
 _RECORDS_SQL = {
     "postgresql": f"""SELECT h.* FROM json_array_elements(CAST(:keys AS json)) AS k, LATERAL (SELECT {_COLUMNS} FROM history AS h
-        WHERE h.application = k ->> 0 AND h.kind = :kind AND h.name = k ->> 1 AND h.version = CAST(k ->> 2 AS integer)
-        AND h.replaced IS NOT NULL OFFSET 0) AS h""",  # noqa: S608  constants
+        WHERE h.application = k ->> 0 AND h.kind = :kind AND h.name = k ->> 1
+        AND h.version BETWEEN CAST(k ->> 2 AS integer) AND CAST(k ->> 3 AS integer)
+        AND h.replaced IS NOT NULL AND (h.action = 'delete' OR NOT :only_deletions) ORDER BY h.version OFFSET 0) AS h""",  # noqa: S608
     "sqlite": f"""SELECT {_COLUMNS} FROM json_each(:keys) AS k CROSS JOIN history AS h
         WHERE h.application = json_extract(k.value, '$[0]') AND h.kind = :kind AND h.name = json_extract(k.value, '$[1]')
-        AND h.version = json_extract(k.value, '$[2]') AND h.replaced IS NOT NULL""",  # noqa: S608  constants
+        AND h.version BETWEEN json_extract(k.value, '$[2]') AND json_extract(k.value, '$[3]')
+        AND h.replaced IS NOT NULL AND (h.action = 'delete' OR NOT :only_deletions)""",  # noqa: S608  constants
 }
+_ALL_VERSIONS = (0, 2**31 - 1)
 
 
 def _pair(row: RowId) -> tuple[str, str]:
     return row.key[0], row.key[-1]
+
+
+def _select_records(connection: Connection, table: SignedTable, keys: object, *, only_deletions: bool) -> Sequence[Row[Any]]:
+    parameters = {"keys": msgspec.json.encode(keys).decode(), "kind": table.name, "only_deletions": only_deletions}
+    return connection.execute(text(_RECORDS_SQL[connection.dialect.name]), parameters).all()
 
 
 def read_records(
@@ -47,9 +57,8 @@ def read_records(
     found: defaultdict[tuple[RowId, int], list[tuple[int, str]]] = defaultdict(list)
     if versions:
         rows = {_pair(row): row for row, _ in versions}
-        keys = msgspec.json.encode([(*_pair(row), version) for row, version in versions]).decode()
-        query = text(_RECORDS_SQL[connection.dialect.name])
-        for application, name, version, at, action in connection.execute(query, {"keys": keys, "kind": table.name}):
+        keys = [(*_pair(row), version, version) for row, version in versions]
+        for application, name, version, at, action in _select_records(connection, table, keys, only_deletions=False):
             if (application, name) in rows:
                 found[rows[application, name], version].append((at, action))
     return found
@@ -60,11 +69,10 @@ def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[Ro
     if not rows:
         return {}
     by_pair = {_pair(row): row for row in rows}
-    query = select(_H.application, _H.name, _H.version, _H.at).filter_by(kind=table.name, action="delete")
-    found = connection.execute(query.where(_H.replaced.is_not(None), is_any_pair(connection, _H.application, _H.name, by_pair)))
+    found = _select_records(connection, table, [(*pair, *_ALL_VERSIONS) for pair in by_pair], only_deletions=True)
     return {
         by_pair[application, name]: Record(*record)
-        for application, name, *record in sorted(found)
+        for application, name, *record, _ in sorted(found)
         if (application, name) in by_pair
     }
 
