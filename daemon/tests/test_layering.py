@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
+import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -141,21 +142,30 @@ def test_only_seal_and_core_import_aead() -> None:
 
 
 def test_plugins_never_import_the_daemon() -> None:
-    """Ansible's modules must work on hosts without the ssod package."""
+    """Ansible's modules must work on hosts without the ssod package. One file on the control node fills placeholders with the
+    source that the collection has, so that part must need no other package.
+    """
     files = sorted(PLUGINS.rglob("*.py"))
     assert files
-    assert [path for path in files if any(name.split(".")[0] == "ssod" for name in imports(path))] == []
+    assert [path for path in files if any(name.split(".")[0] == "ssod" for name in imports(path))] == [
+        PLUGINS / "plugin_utils/_client/mock.py"
+    ]
+    shared = {f"ssod.deliveries.{name}" for name in ("template", "escapes", "formats", "errors")}
+    for name in set().union(*(imports(SOURCE.parent / f"{each.replace('.', '/')}.py") for each in shared)):
+        assert name.split(".")[0] in sys.stdlib_module_names or ".".join(name.split(".")[:3]) in shared, name
 
 
 def test_cli_imports_no_internals_of_the_daemon() -> None:
     """ssoctl is a client. It imports no services, HTTP code, sealing or keyring of the daemon. From `system`, it takes only the
-    protection of its own memory, and the syncing of files.
+    protection of its own memory, the syncing of files, and a temporary directory.
     """
     for path in (SOURCE / "cli").rglob("*.py"):
         clients = {"client", "remote", "deliveries", "entsso"}
         assert imported_packages(path) <= {"core", "errors", "config", "audit", "db", "schemas", "system", *clients}, path
         assert all(
-            name.startswith(("ssod.system.memory", "ssod.system.disk")) for name in imports(path) if name.startswith("ssod.system")
+            name.startswith(("ssod.system.memory", "ssod.system.disk", "ssod.system.scratch"))
+            for name in imports(path)
+            if name.startswith("ssod.system")
         ), path
         assert "ssod.core.crypto.keyring" not in imports(path)
 

@@ -168,7 +168,7 @@ def _find_hostvars(variables: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
 
 
 def _socket_client(path: str, variables: t.Mapping[str, t.Any]) -> SsodClient:
-    if os.path.exists(os.path.join(os.path.dirname(path), DEVELOPMENT_MARK_FILE)):
+    if os.path.isfile(os.path.join(os.path.dirname(path), DEVELOPMENT_MARK_FILE)):
         if variables.get("groups", {}).get("sso_servers"):
             next_step = "unset SSOD_SOCKET, or use an inventory without the group sso_servers"
             raise SsodError("not-allowed", f"{path} is the socket of `ssod --dev`, and the inventory has real SSO servers", next_step)

@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from ssod.client.blocking import DEFAULT_TIMEOUT, Client
 from ssod.client.exchange import Request, Response
 from ssod.client.servers import Address, list_addresses
-from ssod.core.text import VAULT_HEADER
 
 # A server without power closes no connection. With these TCP options, the kernel ends the connection after 7 s of silence.
 _TCP_KEEPALIVE_OPTIONS = {"TCP_KEEPIDLE": 4, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 3, "TCP_USER_TIMEOUT": 7000}
@@ -63,7 +62,7 @@ def _check_pem_file(path: str) -> None:
     """The errors of OpenSSL name neither the file nor the cause."""
     with Path(path).open("rb") as file:
         beginning = file.read(200)
-    if beginning.startswith(VAULT_HEADER):
+    if beginning.startswith(b"$ANSIBLE_VAULT;"):
         raise EncryptedFile(path, "ansible-vault", "ansible-vault decrypt {}")
     if beginning.startswith(b"-----BEGIN ENCRYPTED") or b"Proc-Type: 4,ENCRYPTED" in beginning:
         raise EncryptedFile(path, "a passphrase", "openssl pkey -in {} -out NEW-KEY")

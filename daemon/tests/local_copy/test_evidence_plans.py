@@ -1,4 +1,4 @@
-"""The copy finds the records of a row without reading the history of its whole application, also before PostgreSQL has statistics."""
+"""The copy finds the records of a row without reading its application's whole history, also before PostgreSQL has statistics."""
 
 from __future__ import annotations
 

@@ -162,9 +162,9 @@ class Cache(Generic[V]):
 
     def _store(self, key: Key, value: V, transaction: str = "") -> None:
         self._drop(key)
-        self._entries[key] = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
+        entry = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
+        self._entries[key], entry.transaction = entry, transaction
         if transaction:  # it must not displace a value that somebody has read
-            self._entries[key].transaction = transaction
             self._entries.move_to_end(key, last=False)
         for name in key[1]:
             self._keys_by_name.setdefault((key[0], name), set()).add(key)

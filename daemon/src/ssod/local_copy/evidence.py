@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 import msgspec
-from sqlalchemy import Connection, Row, func, select, text
+from sqlalchemy import Connection, func, select, text
 
 from ssod.core.clock_watch import JUMP_TOLERANCE
 from ssod.core.history import DEFAULT_HISTORY_LIMITS, change_records_expire_before
@@ -45,7 +45,7 @@ def _pair(row: RowId) -> tuple[str, str]:
     return row.key[0], row.key[-1]
 
 
-def _select_records(connection: Connection, table: SignedTable, keys: object, *, only_deletions: bool) -> Sequence[Row[Any]]:
+def _select_records(connection: Connection, table: SignedTable, keys: object, *, only_deletions: bool) -> Sequence[Sequence[Any]]:
     parameters = {"keys": msgspec.json.encode(keys).decode(), "kind": table.name, "only_deletions": only_deletions}
     return connection.execute(text(_RECORDS_SQL[connection.dialect.name]), parameters).all()
 
@@ -71,8 +71,8 @@ def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[Ro
     by_pair = {_pair(row): row for row in rows}
     found = _select_records(connection, table, [(*pair, *_ALL_VERSIONS) for pair in by_pair], only_deletions=True)
     return {
-        by_pair[application, name]: Record(*record)
-        for application, name, *record, _ in sorted(found)
+        by_pair[application, name]: Record(version, at)
+        for application, name, version, at, _ in sorted(map(tuple, found))
         if (application, name) in by_pair
     }
 
