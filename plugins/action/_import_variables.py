@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible.errors import AnsibleError
 from ansible.inventory.group import Group
 from ansible.utils.display import Display
 from ansible.vars.plugins import get_vars_from_inventory_sources
@@ -84,8 +85,13 @@ class ActionModule(ControlNodeAction):
 
     def _read_group_variables(self) -> dict[str, t.Mapping[str, t.Any]]:
         """What the files of each group define, whether or not a host gets it."""
-        sources = self._task_vars["ansible_inventory_sources"]
-        return {name: get_vars_from_inventory_sources(self._loader, sources, [Group(name)], "task") for name in self._task_vars["groups"]}
+        sources, found = self._task_vars["ansible_inventory_sources"], {}
+        for name in self._task_vars["groups"]:
+            try:
+                found[name] = get_vars_from_inventory_sources(self._loader, sources, [Group(name)], "task")
+            except AnsibleError:
+                Display().warning(f"NOT IMPORTED: this run cannot read group_vars/{name}, which may have another vault password")
+        return found
 
 
 def _read_back(reader: RemoteReader, application: str, configs: t.Mapping[str, t.Mapping[str, str]]) -> None:

@@ -132,8 +132,8 @@ def activate(module: AnsibleModule, entries: t.Sequence[t.Mapping[str, t.Any]], 
     if has_removed or any(entry["credential"] for entry in entries):
         run(module, ["systemctl", "daemon-reload"])
     for verb, unit in {(entry["action"]["verb"], entry["action"]["unit"]) for entry in entries if entry["action"]}:
-        if module.run_command(["systemctl", "is-active", "--quiet", unit])[0] == 0:
-            run(module, ["systemctl", verb, unit])
+        if (state := module.run_command(["systemctl", "is-active", unit])[1].strip()) != "inactive":
+            run(module, ["systemctl", verb if state == "active" else "restart", unit])
 
 
 def refuse_missing_units(module: AnsibleModule, entries: t.Iterable[t.Mapping[str, t.Any]]) -> None:

@@ -14,6 +14,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -21,11 +22,17 @@ import typing as t
 
 from ansible import constants as C
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import REAL_SETUP_PATHS, find_real_setup
 
 # Passwords are left out, because the variables go into a file.
 CONNECTION_VARIABLE = re.compile(r"ansible_(connection|(\w+_)?(host|port|user|args|key_file))")
 PROBE_SECONDS = 30
+# The user's own settings could hide the answer, or wait for an input.
+PROBE_SETTINGS = {
+    **{f"ANSIBLE_{name}": "false" for name in ("ASK_PASS", "ASK_VAULT_PASS", "BECOME_ASK_PASS", "LOAD_CALLBACK_PLUGINS", "NO_LOG")},
+    "ANSIBLE_INVENTORY_ENABLED": "yaml", "ANSIBLE_YAML_FILENAME_EXT": ".json",
+}
 
 
 def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> str:
@@ -42,18 +49,26 @@ def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.A
     answer = pathlib.Path(C.DEFAULT_LOCAL_TMP, f"holdfast-mock-{hashlib.sha256(inventory.encode()).hexdigest()}")
     with contextlib.suppress(FileNotFoundError):
         return os.readlink(answer).removeprefix("=")
-    found = _ask_host(inventory)
+    if (found := _ask_host(inventory)) is None:
+        Display().warning(f"{variables['inventory_hostname']} does not answer, so nobody has checked that it is no real client of Holdfast")
+        return ""
     with contextlib.suppress(FileExistsError):
         answer.symlink_to(f"={found}")  # unlike a file, a link is never half written
     return found
 
 
-def _ask_host(inventory: str) -> str:
-    script = f'for path in {" ".join(REAL_SETUP_PATHS)}; do [ ! -e "$path" ] || echo "found $path"; done'
-    with tempfile.NamedTemporaryFile("w", suffix=".json", dir=C.DEFAULT_LOCAL_TMP) as file, contextlib.suppress(subprocess.TimeoutExpired):
+def _ask_host(inventory: str) -> str | None:
+    """None if it does not answer."""
+    script = f'for path in {" ".join(REAL_SETUP_PATHS)}; do [ ! -e "$path" ] || echo "found $path"; done; echo "found no" more'
+    with tempfile.NamedTemporaryFile("w", suffix=".json", dir=C.DEFAULT_LOCAL_TMP) as file:
         print(inventory, file=file, flush=True)
         command = [sys.executable, "-m", "ansible", "adhoc", "all", "-i", file.name, "-e", "ansible_become=false", "-m", "raw", "-a", script]
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
         # Its own session has no terminal, so it cannot ask for a password.
-        done = subprocess.run(command, input="", capture_output=True, text=True, timeout=PROBE_SECONDS, start_new_session=True, check=False)  # noqa: S603
-        return next((path for path in REAL_SETUP_PATHS if f"found {path}" in done.stdout), "")
-    return ""
+        with subprocess.Popen(command, env=os.environ | PROBE_SETTINGS, text=True, start_new_session=True, **streams) as probe:  # noqa: S603
+            try:
+                printed = probe.communicate(timeout=PROBE_SECONDS)[0]
+            except subprocess.TimeoutExpired:
+                os.killpg(probe.pid, signal.SIGTERM)
+                return None
+    return next((path for path in REAL_SETUP_PATHS if f"found {path}" in printed), "" if "found no more" in printed else None)

@@ -16,6 +16,7 @@ import typing as t
 
 import yaml
 from ansible.errors import AnsibleError
+from ansible.parsing.vault import EncryptedString
 
 # As in core/names.py and core/limits.py of ssod.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -126,6 +127,7 @@ def _read_value(name: str, host: str, variables: t.Mapping[str, t.Any]) -> objec
 
 def _to_plain(value: object) -> object:
     """Without Ansible's own types. Ansible evaluates the items of a dictionary or a list only when they are read."""
+    value = str(value) if isinstance(value, EncryptedString) else value
     if isinstance(value, t.Mapping):
         return {_to_plain(key): _to_plain(each) for key, each in value.items()}
     if isinstance(value, list | tuple):

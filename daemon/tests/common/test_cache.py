@@ -317,6 +317,21 @@ def test_written_value_is_not_kept_if_a_later_one_may_exist(event: str) -> None:
 
 
 @async_test
+async def test_written_value_stands_in_for_the_database_only_after_a_read() -> None:
+    store, unread = Store(), ("app", ("unread",), None)
+    store.feed.mark_connected()
+    for key in (KEY, unread):
+        with store.cache.writing(key) as keep:
+            keep(b"written", "ours")
+    await store.read()
+    store.feed.mark_disconnected()
+    store.is_database_lost, store.error = True, DatabaseUnavailable("it is down")
+    assert (await store.read())[0] == b"written"
+    with pytest.raises(DatabaseUnavailable):
+        await store.read(unread)
+
+
+@async_test
 async def test_written_value_displaces_none_that_was_read() -> None:
     store, other = Store(count=1), ("app", ("other",), None)
     store.feed.mark_connected()

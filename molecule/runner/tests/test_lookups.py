@@ -146,7 +146,10 @@ def test_import_refuses_values_that_it_would_change(jobs: Jobs, laptop: Laptop) 
     assert "did you mean sso_config?" in printed
     assert all(each in printed for each in ("bad_item cannot be evaluated", "bad_bytes is binary", "bad_template cannot be evaluated"))
     assert "billing/main has other values in pin" in laptop.run(f"{store} -e sso_prefix=inline_", succeeds=False)
-    assert "billing/inline: inline_pin is added" in laptop.run(f"{store} -e sso_variables=inline_pin -e sso_config=inline")
+    (other := laptop.inventory / "group_vars/ungrouped.yml").write_bytes(VaultLib([("default", VaultSecret(b"another"))]).encrypt("a: b"))
+    printed = laptop.run(f"{store} -e sso_variables=inline_pin -e sso_config=inline")
+    other.unlink()
+    assert "billing/inline: inline_pin is added" in printed and "cannot read group_vars/ungrouped" in printed and "keep them there" not in printed
 
 
 def test_twenty_forks_generate_one_value(env: Environment, jobs: Jobs, laptop: Laptop) -> None:

@@ -71,6 +71,7 @@ class ConfigWriter(ServiceBase):
         values = values | generate_values(values, options.generate, self._random)  # only the transaction knows which are needed
         cached = None if dry_run else self._find_changed_in_cache(application, name, values, options)
         before, plaintexts = cached or await self._find_stored(application.name, name, options)
+        options = options._replace(skips_unchanged=cached is not None and not options.is_cas)  # a notification may be on its way
         version = before.version if before else 0
         if before is not None or not options.is_cas:  # only the transaction looks for a deleted version
             require_expected_version(f"configuration {subject}", version, options.if_version)
@@ -96,7 +97,7 @@ class ConfigWriter(ServiceBase):
             return await self._reader.keep_written(application, name, (self._write if is_small else self._write.run_alone)(entry))
 
         written = await self._encryption.write_with_current_keyring(write)
-        if written.changed_names or not options.generate:
+        if written.changed_names or not (options.generate or options.skips_unchanged):
             permit.audit_new_version(subject, written.version, written.changed_names)
         return written
 

@@ -30,10 +30,11 @@ CACHE_BYTES_PER_KEY_NAME = 50
 
 class _CacheEntry(Generic[V]):
     """`exact`: the value is certainly current. `as_of`: if the entry is not exact, the last time at which it was.
-    `transaction`: the one of this server that has written the value, if it was not read from the database.
+    `transaction`: the one of this server that has written the value, if it was not read from the database. `is_unread`: no
+    reader has got such a value yet.
     """
 
-    __slots__ = ("as_of", "exact", "last_discard", "size", "transaction", "value")
+    __slots__ = ("as_of", "exact", "is_unread", "last_discard", "size", "transaction", "value")
 
     def __init__(self, value: V, size: int, as_of: datetime, last_discard: int, *, is_fresh: bool) -> None:
         self.last_discard = last_discard
@@ -42,6 +43,7 @@ class _CacheEntry(Generic[V]):
         self.as_of = as_of
         self.exact = is_fresh
         self.transaction = ""
+        self.is_unread = False
 
 
 class CacheLimits(NamedTuple):
@@ -94,9 +96,12 @@ class Cache(Generic[V]):
         there is no cached value, and `load_copy` finds none in the local copy.
         """
         fresh = self.get_fresh(key)
-        if fresh is not None:
+        entry = self._entries.get(key)
+        if fresh is not None and entry is not None:
+            entry.is_unread = False
             return fresh, None
-        if (entry := self._entries.get(key)) is not None and entry.last_discard < self._copy.last_discard:
+        # The local copy follows only what was read. So nothing would correct an unread value after a missed notification.
+        if entry is not None and (entry.is_unread or entry.last_discard < self._copy.last_discard):
             self._drop(key)  # it must not stand in for the database
         entry = self._entries.get(key)
         if entry is not None and self._copy.is_database_lost:
@@ -163,7 +168,7 @@ class Cache(Generic[V]):
     def _store(self, key: Key, value: V, transaction: str = "") -> None:
         self._drop(key)
         entry = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
-        self._entries[key], entry.transaction = entry, transaction
+        self._entries[key], entry.transaction, entry.is_unread = entry, transaction, bool(transaction)
         if transaction:  # it must not displace a value that somebody has read
             self._entries.move_to_end(key, last=False)
         for name in key[1]:

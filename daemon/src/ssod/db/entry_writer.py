@@ -43,6 +43,7 @@ class WriteOptions(NamedTuple):
 
     Only configurations have the rest. `dates` are those that the caller gives. `notes` replace the stored ones. With `activated`
     (see ConfigNotes), the target has the new values too. `lowest` is the lowest number that the new version may get.
+    With `skips_unchanged`, equal values make no new version.
     """
 
     if_version: int | None = None
@@ -57,6 +58,7 @@ class WriteOptions(NamedTuple):
     notes: ConfigNotes | None = None
     activated: int = 0
     lowest: int = 0
+    skips_unchanged: bool = False
 
     @property
     def builds_on_stored(self) -> bool:
@@ -175,8 +177,8 @@ def _add_write(
     if kind == "config":
         values_after = {name: plaintexts.get((name, each), b"") for name, each in {**kept, **write.envelopes}.items()}
         notes, attributes = _plan_notes(history.connection, None if old.is_rejected else stored, write, changes, values_after)
-    if stored is not None and not old.is_rejected and options.generate and not changes and not attributes:
-        # A parallel request has generated the values.
+    if stored is not None and not old.is_rejected and (options.generate or options.skips_unchanged) and not (changes or attributes):
+        # A parallel request has generated or written the values.
         return WrittenEntry(stored.version, changes, as_utc(stored.row["updated_at"]))
 
     current = stored.version if stored else 0
