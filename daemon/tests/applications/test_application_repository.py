@@ -311,3 +311,8 @@ def test_configuration_must_fit_the_current_application(
     with pytest.raises(InvalidValue):
         put(configs, config(password=b"p"), KEY, 0)
     assert configs.list_configs("sftp") == []
+
+
+def test_write_that_has_not_read_first_makes_no_version_of_equal_values(configs: ConfigRepository) -> None:
+    options = WriteOptions(skips_unchanged=True)
+    assert [put_config(configs, config(host=each), KEY, options).version for each in (b"a", b"a", b"b")] == [1, 1, 2]
