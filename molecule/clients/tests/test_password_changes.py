@@ -186,7 +186,7 @@ def test_no_login_fails_in_three_changes_of_two_accounts(
             wait_for(logins, "the unit logs in")
             with env.using(inventories=[each for each in env.inventories[:-2] if each.name != "clients.yml"] + [servers_only]):
                 refusal = env.run_failing_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b")).text
-            assert "web1 may read the value and use the other account, but it is not in this inventory" in refusal
+            assert "web1 may read the value and use the other account, but is neither in this inventory nor a known program" in refusal
             for _ in range(3):
                 env.run_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b"))
                 shared.stored()

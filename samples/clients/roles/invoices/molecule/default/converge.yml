@@ -1,5 +1,5 @@
 ---
-- name: Run the role with test values
+- name: Run the role with test values  # noqa: role-name[path]  the scenario works wherever the role is
   hosts: all
   become: true
   gather_facts: false
