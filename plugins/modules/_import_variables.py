@@ -17,7 +17,7 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - Declares a masked field for each value, stores the values, and reads them back. Other fields keep their values.
-  - A task gives C(hosts), C(prefix) and C(names) in place of O(properties) and O(user). The action reads the variables of these hosts.
+  - A task gives C(hosts), C(prefix) and C(names) in place of O(configs) and O(user). The action reads the variables of these hosts.
   - Only the roles of this collection use this module. It can change in any release.
 extends_documentation_fragment:
   - holdfast.sso._ssod
