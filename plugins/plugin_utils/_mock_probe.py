@@ -22,8 +22,8 @@ import typing as t
 
 from ansible import constants as C
 from ansible.errors import AnsibleError
-from ansible.utils.display import Display
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import REAL_SETUP_PATHS, find_real_setup
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 # Passwords are left out, because the variables go into a file.
 CONNECTION_VARIABLE = re.compile(r"ansible_(connection|(\w+_)?(host|port|user|args|key_file))")
@@ -36,7 +36,7 @@ PROBE_SETTINGS = {
 
 
 def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> str:
-    """Like `find_real_setup`, on the host. Also empty if the host does not answer, because a test may not have made it yet."""
+    """Like `find_real_setup`, on the host. Raises SsodError if the host does not answer."""
     connection = {}
     for name in filter(CONNECTION_VARIABLE.fullmatch, list(variables)):
         with contextlib.suppress(AnsibleError):  # it needs a later task
@@ -50,8 +50,11 @@ def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.A
     with contextlib.suppress(FileNotFoundError):
         return os.readlink(answer).removeprefix("=")
     if (found := _ask_host(inventory)) is None:
-        Display().warning(f"{variables['inventory_hostname']} does not answer, so nobody has checked that it is no real client of Holdfast")
-        return ""
+        raise SsodError(
+            "not-allowed",
+            f"sso_mock_values is refused: {variables['inventory_hostname']} does not answer a second Ansible, so it may be a real client",
+            "start the test host first, and let Ansible log in to it without a password",
+        )
     with contextlib.suppress(FileExistsError):
         answer.symlink_to(f"={found}")  # unlike a file, a link is never half written
     return found

@@ -14,6 +14,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, make_mock_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values
+from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import probe_real_setup
 
 VALUES = {"billing/db": {"password": "it's", "key": "AP8="}, "billing/odd": {"port": 5432}, "tax": {"external_id": "A1", "credentials": {"pin": "1"}}}
 
@@ -32,6 +33,11 @@ def test_variable_is_refused_in_a_run_that_may_be_real(monkeypatch: pytest.Monke
     monkeypatch.setenv("HOLDFAST_MOCK", switch)
     with pytest.raises(SsodError, match=reason):
         find_mock_values({"sso_mock_values": VALUES} | variables, lambda value: value)
+
+
+def test_lookup_refuses_a_host_that_it_cannot_ask() -> None:
+    with pytest.raises(SsodError, match="web1 does not answer"):
+        probe_real_setup({"inventory_hostname": "web1", "ansible_connection": "no_such_plugin"}, lambda value: value)
 
 
 def test_environment_alone_changes_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
