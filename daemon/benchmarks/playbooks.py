@@ -35,7 +35,9 @@ TASKS = 3
 
 
 @contextmanager
-def environment(name: str, layout: str, release: releases.Release, root: Path, clients: Sequence[str] = ()) -> Iterator[Environment]:
+def environment(
+    name: str, layout: str, release: releases.Release, root: Path, clients: Sequence[str] = ()
+) -> Iterator[Environment]:
     """Create empty hosts, and remove them at the end."""
     hosts = [
         {"name": host, "release": "trixie", "groups": groups, "layers": ["postgresql"] if "sso_database" in groups else []}

@@ -11,7 +11,7 @@ import contextlib
 import itertools
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 
 HERE = Path(__file__).parent
@@ -27,7 +27,7 @@ from servers import Server  # noqa: E402
 from snapshot_fixtures import places_of, set_password, unpack, with_snapshots  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
-SAMPLE_EVERY = 0.05
+SAMPLE_EVERY = 0.2
 QUIET_SECONDS = 20
 MAX_UNSAVED_SECONDS = 300
 
@@ -58,28 +58,32 @@ def workers_mb(server: Server) -> list[float]:
     return sizes
 
 
-def wait_for_worker(master: Server) -> float:
-    while not workers_mb(master):
-        time.sleep(SAMPLE_EVERY)  # nothing reports that a process has started
-    return time.monotonic()
+def snapshot_starts(master: Server) -> Generator[float, None, None]:
+    """Wait until the master begins its next snapshot. Only the audit log shows that, because other jobs have workers too."""
+    with master.audit.open("rb") as audit:
+        rest = b""
+        while True:
+            lines, _, rest = (rest + audit.read()).rpartition(b"\n")
+            if b'"make snapshot"' in lines:
+                yield time.monotonic()
+            time.sleep(SAMPLE_EVERY)  # between two samples
 
 
 def follow_snapshot(master: Server) -> tuple[float, float]:
-    """Wait until both servers have the present snapshot. Returns the greatest memory of a worker, and when the last ran."""
-    before, largest, ended = {each["snapshot"] for each in places_of(master).values()}, 0.0, 0.0
-    while (sizes := workers_mb(master)) or any(each["snapshot"] in before for each in places_of(master).values()):
-        if sizes:
-            largest, ended = max(largest, *sizes), time.monotonic()
+    """Wait until both servers have the present snapshot. Returns the greatest memory of a worker, and the time."""
+    before, largest = {each["snapshot"] for each in places_of(master).values()}, 0.0
+    while len(places := places_of(master)) < 2 or any(each["snapshot"] in {None, *before} for each in places.values()):
+        largest = max([largest, *workers_mb(master)])
         time.sleep(SAMPLE_EVERY)  # between two samples
-    return largest, ended
+    return largest, time.monotonic()
 
 
 def measure(root: Path, url: str, count: int, rounds: int) -> list[Figure]:
     starts, seconds, memory, usual, during = [], [], [], [], []
-    with master_and_standby(root, url, count) as master:
+    with master_and_standby(root, url, count) as master, contextlib.closing(snapshot_starts(master)) as start_times:
         for number in range(rounds):
             log(f"round {number + 1} of {rounds}")
-            starts.append(wait_for_worker(master))
+            starts.append(next(start_times))
             with Reader(master) as busy:
                 time.sleep(1)  # nothing reports that the worker has begun to read. A change just after that waits longest
                 set_password(master, str(number))
@@ -90,7 +94,7 @@ def measure(root: Path, url: str, count: int, rounds: int) -> list[Figure]:
                 time.sleep(min(QUIET_SECONDS, seconds[-1] / 2))  # the reader measures during this time
             usual.append(quiet.p99_ms())
             during.append(busy.p99_ms())
-        starts.append(wait_for_worker(master))
+        starts.append(next(start_times))
         file = master.root / "snapshots" / places_of(master)["server m1"]["snapshot"]
         ends = [*(start + busy for start, busy in zip(starts[1:-1], seconds[1:], strict=True)), follow_snapshot(master)[1]]
         log("unpacking")
