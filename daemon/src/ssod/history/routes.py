@@ -1,5 +1,6 @@
 """Routes for the history: versions, rollback, undelete and destroy."""
 
+import re
 from datetime import UTC, datetime
 from typing import Annotated, Any
 
@@ -48,6 +49,8 @@ _DRY_RUN = (DRY_RUN_PARAMETER,)
 
 _LAST_DATE = to_microseconds(datetime.max.replace(tzinfo=UTC))
 _SINCE = QueryParameter("since", Annotated[datetime, msgspec.Meta(tz=True)], "Only changes from this time on.")
+# A number in `since` means seconds since 1970, unless it looks like a date, as 2026, 2026.11 and 20261123 do.
+_DATE = re.compile(r"(19|20)\d\d(\.?\d\d?){0,2}")
 _APPLICATION = QueryParameter("application", Name, "Only the changes of this application.")
 _AFTER = QueryParameter("after", Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")], "The `next` of the page before.")
 _LIMIT = QueryParameter("limit", Annotated[int, msgspec.Meta(ge=1, le=MAX_BATCH_ENTRIES)], "How many at most.")
@@ -240,8 +243,7 @@ def _entry(request: Request, kind: EntryKind) -> Entry:
 
 def _parse(text: str | None, name: str, kind: Any, refusal: type[SsodError] = MalformedRequest) -> Any:
     try:
-        # Without `strict`, a number would be a time too: 20261123 would mean seconds since 1970.
-        return None if text is None else msgspec.convert(text, kind, strict=kind is _SINCE.kind)
+        return None if text is None else msgspec.convert(text, kind, strict=kind is _SINCE.kind and bool(_DATE.fullmatch(text)))
     except (msgspec.ValidationError, UnicodeError) as error:
         raise refusal(f"{name} is not valid: {error}") from None
 
