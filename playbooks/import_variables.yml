@@ -15,9 +15,10 @@
   vars:
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
-    - name: Warn of misspelled variables
+    - name: Refuse variables that YAML has changed
       holdfast.sso.role_variables:
         hosts: []
+        entry_point: server/import_variables
       run_once: true
 
     - name: Refuse to continue while another run changes the environment

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import functools
 import pathlib
 import typing as t
 
@@ -41,6 +42,8 @@ NON_ROLE_VARIABLES = {
     *("sso_drill_host", "sso_mock_values", "sso_store_host", "sso_strict", "sso_target"),
     *(f"sso_lookup_{each}" for each in ("ca", "certificate", "key", "servers", "socket")),
 }
+# One playbook uses each of these entry points. In all others, a variable with such a name may be the user's own.
+JOB_ENTRY_POINTS = {"client/exposure", "client/remove", "password/main", "recovery/restore_preflight", "server/import_variables"}
 # The minimum and the maximum of each number.
 VARIABLE_RANGES = {
     "sso_alert_certificate_days": (0, 3650),
@@ -78,14 +81,19 @@ VARIABLE_RANGES = {
 Check = t.Callable[[str, t.Any, FileReader], list[str]]
 
 
-def load_variable_specs() -> dict[str, dict[str, t.Any]]:
-    """The specification of each variable."""
+def load_variable_specs(without: t.Collection[str] = ()) -> dict[str, dict[str, t.Any]]:
+    """The specification of each variable, except those that only the entry points in `without` have."""
     specs: dict[str, dict[str, t.Any]] = {}
     for path in ROLES_DIR.glob("*/meta/argument_specs.yml"):
-        specification = yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
-        for entry in specification["argument_specs"].values():
-            specs.update(entry.get("options") or {})
+        for name, entry in _load_entry_points(path).items():
+            if f"{path.parents[1].name}/{name}" not in without:
+                specs.update(entry.get("options") or {})
     return specs
+
+
+@functools.cache
+def _load_entry_points(path: pathlib.Path) -> dict[str, dict[str, t.Any]]:
+    return yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))["argument_specs"]  # noqa: S506
 
 
 def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:
@@ -123,11 +131,16 @@ def variables_with_default() -> set[str]:
 
 
 class ActionModule(ControlNodeAction):
-    SPEC = {"hosts": {"type": "list", "elements": "str", "required": True}, "other_errors": {"type": "list", "elements": "str", "default": []}}
+    SPEC = {
+        "hosts": {"type": "list", "elements": "str", "required": True},
+        "other_errors": {"type": "list", "elements": "str", "default": []},
+        "entry_point": {"type": "str"},
+    }
     REQUIRED_PACKAGES = ()
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
-        self._specs, self._with_default = load_variable_specs(), variables_with_default()
+        self._specs, self._with_default = load_variable_specs(without=JOB_ENTRY_POINTS - {options["entry_point"]}), variables_with_default()
+        self._known = load_variable_specs().keys() | NON_ROLE_VARIABLES
         self._empty, self._changed, self._refused = dict[str, None](), dict[str, None](), dict[str, None]()
         self._similar = dict[str, None]()
         # Check the task's own variables too, because `hostvars` lacks the variables that the play sets.
@@ -143,7 +156,7 @@ class ActionModule(ControlNodeAction):
         return refusal(errors, NOTHING_CHANGED) if errors else {"warnings": list(self._similar)}
 
     def _check_variables(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
-        self._similar.update(dict.fromkeys(variable_typo_warnings(variables, self._specs.keys() | NON_ROLE_VARIABLES)))
+        self._similar.update(dict.fromkeys(variable_typo_warnings(variables, self._known)))
         for name in sorted(self._specs.keys() & set(variables)):
             try:
                 value = evaluate(variables[name])

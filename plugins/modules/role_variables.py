@@ -36,6 +36,12 @@ options:
     elements: str
     default: []
     version_added: 0.2.0
+  entry_point:
+    description:
+      - Also check the variables that only this job uses, such as those of V(password/main). Other playbooks ignore them, because a user's own
+        variable may have such a name.
+    type: str
+    version_added: 0.4.0
 extends_documentation_fragment:
   - holdfast.sso._control_node.info_attributes
 notes:

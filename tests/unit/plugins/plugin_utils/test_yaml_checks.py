@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import typing as t
@@ -188,6 +189,19 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
     assert empty == ["sso_administrators", "sso_control_dir", "sso_environment", "sso_port"]
     assert '"sso_backup_shares.treshold does not exist: did you mean threshold?",\n' in result.stdout
     assert '"sso_event_port is 70000: use 1 to 65535"' in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("entry_point", "refused"), [(None, []), ("password/main", ["sso_test"]), ("server/import_variables", ["sso_config.version"])]
+)
+def test_variables_of_another_job_may_be_the_users_own(tmp_path: pathlib.Path, entry_point: str | None, refused: list[str]) -> None:
+    (tmp_path / "a.yml").write_text("all: {hosts: {h1: {sso_test: no, sso_config: {version: 1.10}, sso_principal: 007, sso_newer_rows: }}}\n")
+    task = {"holdfast.sso.role_variables": {"hosts": ["h1"], "entry_point": entry_point}}
+    (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "play.yml"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert sorted(set(re.findall(r"not what was written: ([\w.]+)", done.stdout))) == refused
+    assert (done.returncode != 0) == bool(refused), done.stdout
 
 
 def test_misspelt_variable_names_cause_a_warning() -> None:
