@@ -110,7 +110,7 @@ changes:
   sample: ["configuration gateway is rolled back to version 3: password"]
 same_values:
   description:
-    - The other versions of the configuration that share a masked value with a version that this run destroys. If that value has leaked,
+    - The other versions of the configuration or mapping that share a masked value with a version that this run destroys. If that value has leaked,
       destroy them too. The module also warns about them.
   returned: success, with O(state=destroyed)
   type: list

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import sqlite3
 import uuid
 from collections.abc import Callable
+from contextlib import closing
 
 import pytest
 from api_requests import CANARY
 from servers import Fleet, Server
 from ssoctl_app import App, create_app
+from waiting import wait_for
 
 RIGHT = {"host": "db1", "password": CANARY}
 
@@ -33,6 +36,18 @@ def test_one_command_brings_back_an_overwritten_password(app: App) -> None:
     assert app.values() == RIGHT
     assert json.loads(app.ssoctl("config rollback APP prod --to 2 --json")[0])["restored"] == 2
     assert "rollback to version 1: password" in app.ssoctl("config history APP prod")[0]
+
+
+def test_get_tells_vanished_values_from_an_empty_configuration(app: App) -> None:
+    app.write("other", "emptied")
+    app.call("PUT", "/config/emptied", {"properties": {}})
+    assert "APP/emptied has no values" in app.ssoctl("config get APP emptied")[1]
+    app.server.stop()  # it has the values in its cache
+    with closing(sqlite3.connect(app.server.root.parent / "sso.db")) as connection, connection:
+        connection.execute("DELETE FROM config_value WHERE application = ?", [app.name])
+    app.server.start()
+    wait_for(lambda: app.server.status()["mastership"] == "active", "m1 is the master again")
+    assert "version 1 was written with host, password" in app.ssoctl("config get APP prod", 1)[1]
 
 
 def test_set_keeps_the_other_fields(app: App) -> None:
@@ -85,6 +100,7 @@ def test_mappings_have_the_same_commands(m1: Server) -> None:
     app.ssoctl("mapping destroy APP 'group:a b' --version 2 --yes")
     versions = json.loads(app.ssoctl("mapping history APP 'group:a b' --json")[0])["versions"]
     assert [each["state"] for each in versions] == ["current", "destroyed", "kept"]
+    assert "also in version 3" in app.ssoctl("mapping destroy APP 'group:a b' --version 1 --yes")[1]
 
 
 def test_application_rollback_takes_a_time_from_changes_and_fails_if_it_skips(app: App) -> None:

@@ -135,7 +135,7 @@ class RestoredApplication:
 
 @dataclass(frozen=True)
 class Destroyed:
-    """`same_values` are other versions of a configuration that have one of the destroyed masked values, and
+    """`same_values` are other versions of the entry that have one of the destroyed masked values, and
     `same_pending_values` are such versions of NAME.next.
     """
 

@@ -154,7 +154,7 @@ class HistoryRepository(Repository):
             )
         wanted = set[bytes]().union(*(own.get(number, ()) for number in versions))
         others = sorted(number for number, each in own.items() if number not in versions and each & wanted)
-        return others, sorted(number for number, each in staged.items() if each & wanted)
+        return others, sorted(number for number, each in staged.items() if each & wanted and entry.kind == "config")
 
     def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
         """Up to `limit` changes in these periods and not after `until`, newest first."""

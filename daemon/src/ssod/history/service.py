@@ -271,7 +271,7 @@ class HistoryService(ServiceBase):
         if not like_openbao and max(numbers, default=0) > max(each.number for each in history.versions):
             raise history.gone_error(max(numbers), "does not exist, and nothing was destroyed")
         destroyed, same_values, same_pending = sorted(stored.intersection(numbers)), list[int](), list[int]()
-        if destroyed and entry.kind == "config" and not like_openbao:
+        if destroyed and not like_openbao:
             permit.audit("compare old versions", str(entry), self._node.keyring_for_decryption().current.id.hex())
             public = {field.name for field in application.fields if not field.masked}
             found, same_pending = await self._executor(self._repository.find_same_values, application, entry, destroyed, public)

@@ -78,7 +78,7 @@ class RestoredApplication(ApiAnswer, frozen=True, kw_only=True):
 
 
 class Destroyed(ApiAnswer, frozen=True, kw_only=True):
-    """`destroyed` leaves out versions that were gone already. `same_values` are the other versions of a configuration that have one
+    """`destroyed` leaves out versions that were gone already. `same_values` are the other versions of the entry that have one
     of their masked values, and `same_pending_values` such versions of NAME.next.
     """
 

@@ -12,10 +12,18 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import SsodClient, api_path
-from ssod.cli.common.errors import CliError, UsageError
+from ssod.cli.common.errors import CliError, CommandRefused, UsageError
 from ssod.cli.common.json_input import read_json_object, require_string_values
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
-from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table, warn_if_cached
+from ssod.cli.common.output import (
+    echo,
+    print_indented_json,
+    print_json_or_table,
+    print_json_or_text,
+    print_table,
+    warn,
+    warn_if_cached,
+)
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_output_on_terminal
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
@@ -39,6 +47,7 @@ from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
+from ssod.schemas.history import History
 
 app = typer.Typer(no_args_is_help=True, help="Read and change the configurations of an application.")
 
@@ -69,7 +78,10 @@ def get(
 ) -> None:
     """Show one configuration. Masked values are named, but not shown."""
     path = _config_api_path(application, name) + ("" if version is None else f"/versions/{version}")
-    response = get_session(context).client.get(path + ("?reveal=true" if reveal else ""), Config)
+    client = get_session(context).client
+    response = client.get(path + ("?reveal=true" if reveal else ""), Config)
+    if version is None and not response.document.properties and not response.document.masked:
+        _explain_empty(client, response.document)
     if as_json:
         print_indented_json(response.raw)
         return
@@ -81,6 +93,20 @@ def get(
         echo("")
     for field, time in response.document.expires.items():
         echo(f"{field} expires at {time}")
+
+
+def _explain_empty(client: SsodClient, config: Config) -> None:
+    """A configuration may be empty. Only its history shows that it should have values, and not every reader may see that."""
+    subject, next_step = f"{config.application}/{config.name} has no values", "see docs/runbooks/values-vanished.md"
+    try:
+        versions = client.get(_config_api_path(config.application, config.name) + "/history", History).document.versions
+    except CliError:
+        warn(f"{subject}. If it should have some, {next_step}")
+        return
+    written = next((each.written for each in versions if each.version == config.version), None)
+    if written is not None and (missing := sorted(set(written.fields) - set(written.removed))):
+        raise CommandRefused(f"{subject}, but version {config.version} was written with {', '.join(missing)}", next_step=next_step)
+    warn(subject)
 
 
 app.command(cls=CommandWithProgram)(watch)

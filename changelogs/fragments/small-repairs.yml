@@ -1,0 +1,7 @@
+---
+bugfixes:
+  - ssoctl - accepts an hour with a zone again, such as ``2024-03-05T10+01:00``.
+  - ssod - ``GET /v1/changes`` accepts seconds since 1970 in ``since`` again. It still refuses a number that looks like a date.
+  - playbooks - no longer check your own variable because another playbook uses its name, such as ``sso_test`` or ``sso_config``.
+  - ssoctl - ``mapping destroy`` names the other versions with the same password, as ``config destroy`` does.
+  - ssoctl - ``config get`` fails if all values of the configuration have vanished from the database.
