@@ -13,8 +13,8 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 
-# Servers before 0.3.0 refuse these members of a request, and have no problem of their own for that.
-_NEW_MEMBERS = {"generate": "generate values", "expires": "keep dates"}
+# What each member of a request does, and the first release that knows it. Older servers have no problem of their own for that.
+_NEW_MEMBERS = {"generate": ("generate values", "0.3.0"), "expires": ("keep dates", "0.3.0")}
 _RULE_CONVERTERS: dict[str, t.Callable[[t.Any], t.Any]] = {"length": int, "characters": str}
 
 
@@ -40,7 +40,7 @@ def explaining_old_server() -> t.Iterator[None]:
     try:
         yield
     except SsodRefusal as refusal:
-        for member, lacking in _NEW_MEMBERS.items():
+        for member, (purpose, release) in _NEW_MEMBERS.items():
             if f"{member} is not known here" in refusal.detail:
-                refusal.next_step = f"this server is too old to {lacking}: upgrade it to 0.3.0 or later, with site.yml"
+                refusal.next_step = f"this server is too old to {purpose}: upgrade it to {release} or later, with site.yml"
         raise

@@ -20,14 +20,16 @@ import json
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
-# Servers before 0.3.0 refuse these members of a request, and have no problem of their own for that.
-_NEW_MEMBERS = {"generate": "generate values", "expires": "keep dates"}
+# What each member of a request does, and the first release that knows it. Older servers have no problem of their own for that.
+_NEW_MEMBERS = {"generate": ("generate values", "0.3.0"), "expires": ("keep dates", "0.3.0")}
 
 
 def advise_upgrade(detail: str) -> str | None:
     """The next step, if this refusal shows that the server is too old for the request."""
-    lacking = next((what for member, what in _NEW_MEMBERS.items() if f"{member} is not known here" in detail), None)
-    return lacking and f"this server is too old to {lacking}: upgrade it to 0.3.0 or later, with site.yml"
+    for member, (purpose, release) in _NEW_MEMBERS.items():
+        if f"{member} is not known here" in detail:
+            return f"this server is too old to {purpose}: upgrade it to {release} or later, with site.yml"
+    return None
 
 
 class HoldfastError(Exception):
