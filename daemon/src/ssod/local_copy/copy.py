@@ -24,10 +24,10 @@ from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
 from ssod.errors import NoKeyring, Rejected
+from ssod.local_copy.backlog import Backlog
 from ssod.local_copy.conversion import convert_earlier_file, is_disk_error
 from ssod.local_copy.file import COPY_FILE_NAME, COPY_FORMAT, CopyCounts, CopyFile, Header, shred_copies
 from ssod.local_copy.lost_rows import LiveLostRows, StoredLostRows
-from ssod.local_copy.pending import PendingWork
 from ssod.node.state import Node
 from ssod.system import audit_barrier
 
@@ -75,7 +75,7 @@ class LocalCopy:
     ) -> None:
         self.max_age = max_age
         self.file = CopyFile(directory / COPY_FILE_NAME)
-        self.pending = PendingWork()
+        self.backlog = Backlog()
         self.header: Header | None = None
         self.counts = CopyCounts()
         # When the copy was last known to be current.
@@ -87,10 +87,10 @@ class LocalCopy:
         self._node = node
         self._thread = thread
         self._warn = warn
-        self._database = _CopyDatabase(self.file, self.pending.request_check)
+        self._database = _CopyDatabase(self.file, self.backlog.request_check)
         self._database.use_rights(node.rights)
         self._is_broken = False
-        self.lost_rows = LiveLostRows(self, self.pending.request_check)
+        self.lost_rows = LiveLostRows(self, self.backlog.request_check)
         node.rights.use_lost_rows(self.lost_rows)
 
     @property
@@ -103,11 +103,11 @@ class LocalCopy:
 
     @property
     def has_rows_to_re_encrypt(self) -> bool:
-        return self.has_newer_rows and (self.pending.needs_check or self.pending.checked_key_id != self._node.key_id)
+        return self.has_newer_rows and (self.backlog.needs_check or self.backlog.checked_key_id != self._node.key_id)
 
     @property
     def may_have_lost_rows(self) -> bool:
-        return self.header is not None and (self.counts.lost > 0 or not self.pending.is_compared)
+        return self.header is not None and (self.counts.lost > 0 or not self.backlog.is_compared)
 
     @property
     def is_database_lost(self) -> bool:
@@ -134,7 +134,7 @@ class LocalCopy:
                 self._give_up(f"it is damaged ({cause if isinstance(cause, sqlite3.Error) else type(cause).__name__})")
             raise CopyFailed from None
         if is_changed:
-            self.pending.request_check()
+            self.backlog.request_check()
         return result
 
     async def check_file(self) -> None:
@@ -260,7 +260,7 @@ class LocalCopy:
 
     def follow(self, rows: Sequence[RowId]) -> None:
         if self.is_kept:
-            self.pending.add_wanted(rows)
+            self.backlog.add_wanted(rows)
 
     def find_problem(self) -> NotInCopy | None:
         node, problem = self._node, self.problem()
@@ -305,7 +305,7 @@ class LocalCopy:
     async def _read(self, rows: Sequence[RowId], read: Callable[[], T]) -> tuple[T, datetime]:
         if (problem := self.find_problem()) is not None:
             raise problem
-        if self.current_at is None or self.pending.blocks(rows, can_write=self.disk_problem is None):
+        if self.current_at is None or self.backlog.blocks(rows, can_write=self.disk_problem is None):
             raise NotInCopy(_LACKS_LAST_CHANGE)
         as_of = self.current_at.utc
         try:

@@ -16,9 +16,9 @@ from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import DatabaseUnavailable
+from ssod.local_copy.backlog import Scope, change_of
 from ssod.local_copy.copy import CopyFailed, LocalCopy
 from ssod.local_copy.file import Entry, shred_copies
-from ssod.local_copy.pending import Scope, change_of
 from ssod.local_copy.rows import COPIED_TABLES, group_by_table
 from ssod.local_copy.source import CopySource
 from ssod.local_copy.updates import apply_rows, check_rows, erase_rows, load_batch, mark_rows_stale, update_entry, with_recent
@@ -60,7 +60,7 @@ class CopyFollower(ServiceBase):
     def __init__(self, context: ServiceContext, copy: LocalCopy, source: CopySource) -> None:
         super().__init__(context)
         self._copy = copy
-        self._pending = copy.pending
+        self._backlog = copy.backlog
         self._source = source
         self._feed = context.feed
         self._warn = context.warn
@@ -73,17 +73,17 @@ class CopyFollower(ServiceBase):
         self._lock = asyncio.Lock()
         copy.lost_rows.use_database(context.database)
         if copy.is_kept:
-            context.feed.subscribe(copy.pending)
+            context.feed.subscribe(copy.backlog)
 
     async def run(self) -> None:
         """Call this again and again."""
-        self._pending.begin_step()
+        self._backlog.begin_step()
         if await self.step():
             return
         await asyncio.sleep(UPDATE_PAUSE_SECONDS)  # limits the load on the disk
         with suppress(TimeoutError):
             async with asyncio.timeout(IDLE_SECONDS):
-                await self._pending.wait_for_work()
+                await self._backlog.wait_for_work()
 
     async def step(self) -> bool:
         """Returns whether a comparison or a check has more to do."""
@@ -106,7 +106,7 @@ class CopyFollower(ServiceBase):
         await copy.check_file()
         can_read = node.view.environment is not None and not copy.is_database_lost and node.keyring is not None
         if not copy.is_kept or copy.is_removed or not node.rights.is_checked or (copy.header is None and not can_read):
-            self._pending.finish(self._pending.announced, self._pending.announced_roles, ())
+            self._backlog.finish(self._backlog.announced, self._backlog.announced_roles, ())
             self._known.clear()
             return False
         is_new = False
@@ -116,17 +116,17 @@ class CopyFollower(ServiceBase):
         await self._apply_ledger()
         self._notice_changes()
         if is_new:  # each row is checked when it is read
-            self._pending.begin_check()
-            self._pending.end_check(node.key_id)
+            self._backlog.begin_check()
+            self._backlog.end_check(node.key_id)
         try:
             if can_read:
                 await self._update()
         except DatabaseUnavailable:  # DatabasePoller reports this
             can_read, self._comparison = False, None
-            self._pending.compare_all()
+            self._backlog.compare_all()
         if not can_read:
             await self._mark_announced_stale()
-        is_comparing = can_read and (self._comparison is not None or bool(self._pending.scopes))
+        is_comparing = can_read and (self._comparison is not None or bool(self._backlog.scopes))
         is_checking = not is_comparing and await self._continue_check()
         await self._write_header_if_due()
         return is_comparing or is_checking
@@ -138,14 +138,14 @@ class CopyFollower(ServiceBase):
     def _notice_changes(self) -> None:
         node, ledger, environment = self._node, self._node.ledger, self._node.view.last_known
         if self._has_changed("secrets", (node.key_id, node.rights.signing_key_ids(), self._keyring_to_encrypt() is None)):
-            self._pending.compare_all()
-            self._pending.request_check()
+            self._backlog.compare_all()
+            self._backlog.request_check()
             self._stamp_due = float("-inf")
         minute = None if self._feed.is_connected else node.clock.monotonic() // STAMP_INTERVAL
         if self._has_changed("repairs", (ledger.repairs, minute)):
-            self._pending.compare_all()
+            self._backlog.compare_all()
         if self._has_changed("roster", environment and environment.roster):
-            self._pending.add_scopes(Scope(tables.SERVERS))
+            self._backlog.add_scopes(Scope(tables.SERVERS))
 
     def _keyring_to_encrypt(self) -> Keyring | None:
         node, keyring = self._node, self._node.keyring
@@ -158,19 +158,19 @@ class CopyFollower(ServiceBase):
     async def _update(self) -> None:
         started, was_connected, ledger = self._node.clock.now(), self._feed.is_connected, self._node.ledger
         await self._read_announced()
-        was_comparing = self._comparison is not None or bool(self._pending.scopes)
-        if self._comparison is None and self._pending.scopes:
-            self._comparison = self._compare(self._pending.take_scope())
+        was_comparing = self._comparison is not None or bool(self._backlog.scopes)
+        if self._comparison is None and self._backlog.scopes:
+            self._comparison = self._compare(self._backlog.take_scope())
         if self._comparison is not None and await _is_finished(self._comparison):
             self._comparison = None
         header = self._copy.header
-        if self._comparison is not None or self._pending.scopes or header is None or not (was_connected or was_comparing):
+        if self._comparison is not None or self._backlog.scopes or header is None or not (was_connected or was_comparing):
             return
         if was_comparing or self._copy.current_at is None or header.stamp is None:
             self._stamp_due = float("-inf")
         self._copy.mark_current(started)
         if self._feed.is_connected:
-            self._pending.mark_compared()
+            self._backlog.mark_compared()
         settled = replace(header, repairs=ledger.repairs, has_all_configs=header.has_all_configs or self._has_all(tables.CONFIGS))
         if settled != header:
             await self._copy.write_header(settled, self._keyring_to_encrypt(), self._random)
@@ -186,12 +186,12 @@ class CopyFollower(ServiceBase):
         return rows
 
     async def _read_announced(self) -> None:
-        copy, pending = self._copy, self._pending
-        announced, roles, wanted = dict(pending.announced), dict(pending.announced_roles), set(pending.wanted)
+        copy, backlog = self._copy, self._backlog
+        announced, roles, wanted = dict(backlog.announced), dict(backlog.announced_roles), set(backlog.wanted)
         recent, unnoticed = copy.lost_rows.list_news()
         changed = await self._announced_rows(announced, roles)
         # The feed tells the copy of each change of a row that it follows. But it names no rows of a large change.
-        is_complete = self._comparison is None and not pending.scopes
+        is_complete = self._comparison is None and not backlog.scopes
         unsure = wanted | (recent.keys() - changed)
         notes = await copy.run(copy.file.read_notes, unsure) if unsure else {}
         rows = changed | unnoticed | (wanted - notes.keys() if is_complete else wanted) | (wanted & announced.keys())
@@ -201,17 +201,17 @@ class CopyFollower(ServiceBase):
         for role in roles:
             async for _ in self._read_unknown(Scope(tables.ROLE_MEMBERS, role)):
                 pass
-        pending.finish(announced, roles, wanted)
+        backlog.finish(announced, roles, wanted)
         copy.lost_rows.forget(recent, unnoticed)
 
     async def _mark_announced_stale(self) -> None:
-        announced, roles = dict(self._pending.announced), dict(self._pending.announced_roles)
+        announced, roles = dict(self._backlog.announced), dict(self._backlog.announced_roles)
         if rows := await self._announced_rows(announced, roles):
             await self._copy.run(mark_rows_stale, self._copy.file, rows)
             await self._copy.recount()
         if announced or roles:
-            self._pending.finish(announced, roles, ())
-            self._pending.compare_all()
+            self._backlog.finish(announced, roles, ())
+            self._backlog.compare_all()
 
     async def _apply_ledger(self) -> None:
         """Erase what was destroyed, withdrawn or discarded since the last step."""
@@ -243,12 +243,12 @@ class CopyFollower(ServiceBase):
                 missed = [
                     row for row in applied.changed if row not in announced and not _is_confirmed(known[row], after[row].known)
                 ]
-                with self._pending.ignoring_changes():  # the caches have missed these changes too
+                with self._backlog.ignoring_changes():  # the caches have missed these changes too
                     self._feed.invalidate(list(filter(None, map(change_of, missed))))
                 self._publish_losses(table, after, decisions)
-                self._pending.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
+                self._backlog.add_scopes(*(Scope(each, name) for name in applied.renewed for each in tables.LARGE_TABLES))
                 if keyring is not None and applied.key_ids - {keyring.current.id}:
-                    self._pending.request_check()
+                    self._backlog.request_check()
                 await self._read_rows(applied.wanted)
         if rows:
             await copy.recount()
@@ -292,8 +292,8 @@ class CopyFollower(ServiceBase):
             yield
 
     async def _continue_check(self) -> bool:
-        if self._check is None and self._pending.needs_check and self._node.keyring is not None:
-            self._pending.begin_check()
+        if self._check is None and self._backlog.needs_check and self._node.keyring is not None:
+            self._backlog.begin_check()
             self._check = self._check_all()
         if self._check is not None and await _is_finished(self._check):
             self._check = None
@@ -306,18 +306,18 @@ class CopyFollower(ServiceBase):
             after = None
             if unknown := await copy.run(copy.file.delete_rows_without_note, table):
                 damaged += unknown
-                self._pending.add_scopes(Scope(table))
+                self._backlog.add_scopes(Scope(table))
             while notes := await copy.run(copy.file.list_notes, table, "", after, ROWS_PER_PAGE):
                 rows, signer = [each.row for each in notes], RowSigner(self._node.rights)
                 checked = await copy.run(check_rows, copy.file, table, rows, signer, self._keyring_to_encrypt(), self._random)
                 after, damaged = rows[checked.rows - 1], damaged + checked.damaged
                 if checked.dropped:
-                    self._pending.add_scopes(Scope(table))
+                    self._backlog.add_scopes(Scope(table))
                 if checked.rows == len(rows) < ROWS_PER_PAGE:
                     break
                 yield
         await copy.recount()
-        self._pending.end_check(key_id)
+        self._backlog.end_check(key_id)
         if damaged:
             self._warn(f"{damaged} rows of the local copy {copy.file.path} were changed outside ssod, and are read again")
 

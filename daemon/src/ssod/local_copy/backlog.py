@@ -12,7 +12,7 @@ from ssod.db.signing.tables import SignedTable
 from ssod.local_copy.rows import COPIED_TABLES
 
 # If the copy cannot keep up, compare everything later instead of remembering more rows than this.
-MAX_PENDING_ROWS = 20_000
+MAX_BACKLOG_ROWS = 20_000
 
 _TABLE_BY_CHANGE_KIND = {
     "sso": tables.SSO_SWITCH,
@@ -39,7 +39,7 @@ def change_of(row: RowId) -> Change | None:
     return Change("config" if row.table == "config" else "mapping", *row.key) if row.table in {"config", "mapping"} else None
 
 
-class PendingWork:
+class Backlog:
     """`announced` rows and roles have changed, so the copy must not serve them. Their values count the announcements, so that one
     during a read is not lost. `wanted` rows were asked for. `scopes` must be compared with the database.
     """
@@ -66,7 +66,7 @@ class PendingWork:
         await self._has_work.wait()
 
     def add_wanted(self, rows: Iterable[RowId]) -> None:
-        if len(self.wanted) < MAX_PENDING_ROWS:
+        if len(self.wanted) < MAX_BACKLOG_ROWS:
             self.wanted.update(rows)
             self._has_work.set()
 
@@ -127,7 +127,7 @@ class PendingWork:
         row = _row_of(table, change)
         if table is tables.ROLE_MEMBERS and change.name:
             self.announced_roles[change.name] = self._count
-        elif row is not None and (len(self.announced) < MAX_PENDING_ROWS or table.values is None):
+        elif row is not None and (len(self.announced) < MAX_BACKLOG_ROWS or table.values is None):
             self.announced[row] = self._count
         else:
             self.scopes.add(Scope(table, change.application if table.values is not None else ""))
