@@ -109,6 +109,20 @@ def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) ->
     run(scenario)
 
 
+def test_large_body_does_not_raise_the_limit_of_the_next_request() -> None:
+    """The server must not buffer the second body before it has admitted that request."""
+
+    async def scenario() -> None:
+        client, size = connect(), 2 * MAX_BODY_BYTES_WITHOUT_ROLE
+        for part in (HEAD % size, bytes(size)):
+            await client.send(part, 1)
+        assert client.received.endswith(b"\r\n\r\n%d" % size)
+        client.server.data_received(HEAD % (2 * size) + bytes(MAX_BODY_BYTES_WITHOUT_ROLE + 1))
+        assert client.is_paused
+
+    run(scenario)
+
+
 def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
     """Otherwise ssod could store values that can be exported, but not imported."""
     request: Any = SimpleNamespace(body=bytes(MAX_REQUEST_BODY_BYTES + 1))
