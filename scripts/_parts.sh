@@ -90,7 +90,12 @@ _rclone() {
 
 _model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest model-daemon tests/local_copy/test_restore_model.py; }
 
-_ruff() { ruff check; }
+_ruff() { ruff check && ruff format --check --quiet; }
+
+# Outside the daemon, only the files that are newer than 0.3.0 are formatted, and their lines are longer.
+_format_of_new_files() {
+  git diff -z --name-only --diff-filter=A a4ffdaae -- '*.py' ':!daemon' | xargs -0 ruff format --check --quiet --line-length 160
+}
 
 _mypy() { (cd daemon && mypy); }
 
@@ -101,6 +106,7 @@ _lint() {
   shellcheck -e SC1091 roles/cluster_master/files/sso-master  # it sources a file that exists only on cluster hosts
   shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database roles/server/files/install-ssod
   _ruff
+  _format_of_new_files
   for python in "${PYTHONS[@]}"; do (use "$python"; _mypy); done
   yamllint -s .
   # Lint through the link, so that holdfast.sso.* means this checkout.

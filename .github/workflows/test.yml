@@ -31,10 +31,28 @@ jobs:
           name: ${{ matrix.name }}
           arguments: ${{ matrix.arguments }}
 
-  nightly:
+  versions:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [pythons, databases, rclone]
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      - uses: ./.github/actions/test
+        with:
+          name: ${{ matrix.part }}
+          arguments: ${{ matrix.part }}
+
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:

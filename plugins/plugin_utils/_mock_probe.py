@@ -31,7 +31,8 @@ PROBE_SECONDS = 30
 # The user's own settings could hide the answer, or wait for an input.
 PROBE_SETTINGS = {
     **{f"ANSIBLE_{name}": "false" for name in ("ASK_PASS", "ASK_VAULT_PASS", "BECOME_ASK_PASS", "LOAD_CALLBACK_PLUGINS", "NO_LOG")},
-    "ANSIBLE_INVENTORY_ENABLED": "yaml", "ANSIBLE_YAML_FILENAME_EXT": ".json",
+    "ANSIBLE_INVENTORY_ENABLED": "yaml",
+    "ANSIBLE_YAML_FILENAME_EXT": ".json",
 }
 
 

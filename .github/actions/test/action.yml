@@ -40,7 +40,7 @@ runs:
         ARGUMENTS: ${{ inputs.arguments }}
       run: |
         read -ra words <<<"$ARGUMENTS"
-        sudo env "PATH=$PATH" scripts/test "${words[@]}"
+        sudo env "PATH=$PATH" HOLDFAST_SKIPS=fail scripts/test "${words[@]}"
 
     - name: Let the runner read the reports
       if: always()

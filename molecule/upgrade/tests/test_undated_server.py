@@ -77,7 +77,7 @@ def events_about_expiry(env: Environment) -> list[dict[str, Any]]:
 def test_certificate_that_lasts_minutes_causes_one_event(env: Environment, undated: Release) -> None:
     """The old server stores it, so the others must find its date themselves."""
     for host in ("m1", "m2"):
-        env.ssh(host, "cat >/usr/local/sbin/keep-event; chmod 755 /usr/local/sbin/keep-event", stdin=f"#!/bin/sh\necho \"$(cat)\" >>{EVENTS}\n".encode())
+        env.ssh(host, "cat >/usr/local/sbin/keep-event; chmod 755 /usr/local/sbin/keep-event", stdin=f'#!/bin/sh\necho "$(cat)" >>{EVENTS}\n'.encode())
     env.run_playbook("site", "--limit", "m1,m2", "-e", "sso_event_program=/usr/local/sbin/keep-event")
     assert env.server("s1")["version"] == undated.version
     application = {"enabled": True, "users": ["user:root"], "contact": "edi@example.com", "fields": [{"name": "certificate"}]}
