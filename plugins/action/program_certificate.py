@@ -27,6 +27,8 @@ PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9]
 # Matches the host variables whose names and addresses may be in the host's certificate.
 ADDRESS_VARIABLE_PATTERN = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")
 
+CONFIG_HEADER = "# issue_certificate.yml writes this file. To keep your own changes, remove this line."
+
 
 class ActionModule(ControlNodeAction):
     SPEC = {
@@ -78,8 +80,9 @@ class ActionModule(ControlNodeAction):
             current = ca.issue_certificate(authority, request, spec, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
         contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
-        if config := self._render_client_config():
-            contents[f"{options['directory']}/client.toml"] = config.encode()
+        config_file = f"{options['directory']}/client.toml"
+        if (config := self._render_client_config()) and (not os.path.exists(config_file) or files.read(config_file).startswith(CONFIG_HEADER.encode())):
+            contents[config_file] = config.encode()
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
             if new_key:
@@ -106,7 +109,7 @@ class ActionModule(ControlNodeAction):
         if not (groups := self._task_vars.get("groups", {})).get("sso_servers"):
             return ""
         addresses = dict.fromkeys(filter(None, (each.find_address() for each in list_endpoints((), groups, self._task_vars["hostvars"]))))
-        lines = ['certificate = "client.pem"', 'key = "client.key"', 'ca = "ca.pem"']
+        lines = [CONFIG_HEADER, 'certificate = "client.pem"', 'key = "client.key"', 'ca = "ca.pem"']
         for each in addresses:
             lines += ["", "[[servers]]", f"name = {json.dumps(each.name)}", f"address = {json.dumps(host_port(each.host, each.port))}"]
         return "\n".join(lines) + "\n"

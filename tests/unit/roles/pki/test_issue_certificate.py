@@ -39,3 +39,6 @@ def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Pat
     secret = [line for each in (key, VAULT.decrypt(files[0].read_bytes())) for line in each.decode().splitlines() if "-----" not in line]
     assert len(secret) == 6
     assert [line for line in secret if line in done.stdout + done.stderr] == []
+    files[3].write_text("# my own")
+    assert subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, check=False).returncode == 0
+    assert files[3].read_text() == "# my own"
