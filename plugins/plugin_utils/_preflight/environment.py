@@ -191,7 +191,7 @@ def _host_reachability_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
         yield (
             f"{_names_with_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first."
             " If a member is gone for good, run remove_server.yml (docs/runbooks/cluster-replace-member.md). If most are, replace them in the"
-            " inventory, and run rebuild_cluster.yml (docs/runbooks/cluster-no-quorum.md)"
+            " inventory, and run rebuild_cluster.yml (docs/runbooks/cluster-rebuild.md)"
         )
     else:
         yield from _silent_database_errors(env)

@@ -78,7 +78,7 @@ ALERT_KINDS = {
         AlertSeverity.CRITICAL,
         60,
         "{server} of {environment} can decrypt nothing",
-        "Since its start, it has not reached the SSO database. Or it has not reached a master, and has no keyring on its disk.",
+        "It has neither the SSO database nor a local copy. Or no master, standby or sealed copy has given it the keyring.",
         "server-detached",
     ),
     ALERT_AUDIT_UNAVAILABLE: AlertKind(
@@ -92,7 +92,7 @@ ALERT_KINDS = {
         AlertSeverity.CRITICAL,
         60,
         "{server} of {environment} does not reach the SSO database",
-        "Unless it was restarted since, it still decrypts and serves cached values. Run ssoctl status there.",
+        "It still decrypts, and serves from its cache and its local copy. Run ssoctl status there.",
         "database-unreachable",
     ),
     ALERT_NO_STANDBY: AlertKind(
