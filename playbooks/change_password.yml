@@ -6,6 +6,7 @@
   ansible.builtin.import_playbook: guard/main.yml
   vars:
     _sso_playbook: change_password
+    _sso_own_host: "{{ sso_target | default('localhost') }}"
 
 - name: Change a password
   hosts: "{{ sso_target if sso_target | default('') in groups['all'] else 'localhost' }}"

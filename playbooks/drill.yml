@@ -6,6 +6,7 @@
   ansible.builtin.import_playbook: guard/main.yml
   vars:
     _sso_playbook: drill
+    _sso_own_host: "{{ sso_drill_host | default('sso_database') }}"
 
 - name: Find a host that answers
   hosts: "{{ sso_drill_host | default('sso_database' if groups['sso_database'] | default([]) else 'sso_servers') }}"

@@ -5,6 +5,7 @@
   ansible.builtin.import_playbook: guard/main.yml
   vars:
     _sso_playbook: export_store
+    _sso_own_host: "{{ sso_store_host | default('') }}"
 
 - name: Export the store
   hosts: "{{ sso_store_host | default('sso_servers') }}"

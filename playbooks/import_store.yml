@@ -6,6 +6,7 @@
   ansible.builtin.import_playbook: guard/main.yml
   vars:
     _sso_playbook: import_store
+    _sso_own_host: "{{ sso_store_host | default('') }}"
 
 - name: Import a store
   hosts: "{{ sso_store_host | default('sso_servers') }}"

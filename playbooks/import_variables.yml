@@ -6,6 +6,7 @@
   ansible.builtin.import_playbook: guard/main.yml
   vars:
     _sso_playbook: import_variables
+    _sso_own_host: "{{ sso_store_host | default('') }}"
 
 - name: Import variables
   hosts: "{{ sso_store_host | default('sso_servers') }}"

@@ -67,9 +67,20 @@
   vars: *fast
   tasks:
     - name: List what the client may read, and has read
-      ansible.builtin.include_role:
-        name: holdfast.sso.client
-        tasks_from: exposure
-        rolespec_validate: false
-      vars:
-        _sso_client_principal: "certificate:{{ sso_removed_client }}"
+      block:
+        - name: Make the list
+          ansible.builtin.include_role:
+            name: holdfast.sso.client
+            tasks_from: exposure
+            rolespec_validate: false
+          vars:
+            _sso_client_principal: "certificate:{{ sso_removed_client }}"
+      rescue:
+        - name: Say that only the list is missing
+          holdfast.sso.refuse:
+            reasons: []
+            warnings:
+              - >-
+                {{ sso_removed_client }} is removed, but the list of the values that it has could not be made. Next: correct the cause above,
+                and run exposure.yml with -e sso_principal=certificate:{{ sso_removed_client }}
+          run_once: true

@@ -8,7 +8,8 @@ breaking_changes:
   - deliveries - with ``restart``, an edited file is put back only once for each value. After that it stays ``modified`` until ``ssoctl deliver retry``.
   - deliveries - these are refused, because the program would misread them or not start - a password with a colon in a ``.pgpass``, lines that leave
     a block in a YAML file, and a credential that is too large for systemd.
-  - site - refuses a new file in the ``RuntimeDirectory=`` of the unit that it restarts, and a new credential for a timer, a target or a path.
+  - site - refuses a new file in the ``RuntimeDirectory=`` of its unit, a restart that the unit refuses, and a new credential for a timer, a target or
+    a path. This includes those of a rebuilt host.
   - change_password - stops before it changes the target if the new value does not fit into a delivery. Afterwards, it waits for up to two minutes,
     and fails if a host has refused the value, or its unit does not work.
 minor_changes:

@@ -20,3 +20,5 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: strict
+      # A `when` on the import can skip end_play. As there, the first host decides for all.
+      when: sso_strict | default(false) | bool or hostvars[ansible_play_hosts_all | first].sso_strict | default(false) | bool

@@ -85,10 +85,14 @@ def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence
     Only those that issue_certificate.yml is known to have issued count as `programs`. Any other one may be a host's.
     """
     names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
-    hosts, issued = [name for name in groups["all"] if name.lower() in names], read_issued(pki_dir).values()
+    hosts = [name for name in groups["all"] if name.lower() in names]
     others = [name for name in names if name not in map(str.lower, hosts)]
-    recorded = [name for name in others if program_copy(pki_dir, name).exists() or os.path.exists(f"{program_dir}/{name}/client.pem")]
-    programs = [name for name in recorded if not any(has_dns_name(each, name) for each in issued)]
+    try:
+        issued = read_issued(pki_dir).values()
+        recorded = [name for name in others if program_copy(pki_dir, name).exists() or os.path.exists(f"{program_dir}/{name}/client.pem")]
+        programs = [name for name in recorded if not any(has_dns_name(each, name) for each in issued)]
+    except PermissionError:  # the CA belongs to another user
+        programs = []
     return {"hosts": hosts, "absent": [name for name in others if name not in programs], "programs": programs}
 
 

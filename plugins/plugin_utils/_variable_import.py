@@ -132,7 +132,7 @@ def _to_plain(value: object) -> object:
         return {_to_plain(key): _to_plain(each) for key, each in value.items()}
     if isinstance(value, list | tuple):
         return [_to_plain(each) for each in value]
-    if isinstance(value, bytes) or (isinstance(value, str) and re.search("[\0\ud800-\udfff]", value)):
+    if isinstance(value, bytes) or (isinstance(value, str) and re.search("[\ud800-\udfff]", value)):
         raise _Unfit("is binary. Next: encode it with b64encode, or leave it out")
     if value is None or isinstance(value, bool):
         return value

@@ -58,9 +58,9 @@ def _in_limit(*groups: str) -> Need:
     return lambda run: _limit_errors(run, run.hosts(*groups), f"every host of {' and '.join(filter(run.hosts, groups))}")
 
 
-def _group(name: str, *others: str) -> Need:
-    """The inventory must have a host in this group. --limit must leave one, or one of the `others`."""
-    return lambda run: inventory_group_errors(run.groups, run.sources, name) or _in_limit(name, *others)(run)
+def _group(*names: str) -> Need:
+    """The inventory must have a host in one of these groups, and --limit must leave one."""
+    return lambda run: inventory_group_errors(run.groups, run.sources, next(filter(run.hosts, names), names[0])) or _in_limit(*names)(run)
 
 
 def _variable(name: str, hint: str, unless: t.Sequence[str] = ()) -> Need:

@@ -22,16 +22,20 @@ LISTING_OPTIONS = ("syntax", "listhosts", "listtasks", "listtags")
 MATCHING_TAGS = frozenset({"all", "untagged"})
 
 
-def choose_hosts(*, groups: Groups) -> list[str]:
-    """Host patterns that match at least one host of this run. Servers come first, because the guard reads the variables of the first host."""
+def choose_hosts(*, groups: Groups, own: str = "") -> list[str]:
+    """Host patterns that match at least one host of this run.
+
+    The guard reads the variables of the first host. So that is the playbook's `own` host or group, if it has one, and otherwise a server.
+    """
     options = context.CLIARGS
-    servers = ["sso_servers"] if groups.get("sso_servers") else []
+    is_known = own == "localhost" or own in groups.get("all", ()) or groups.get(own)
+    first = [str(own)] if is_known else ["sso_servers"] if groups.get("sso_servers") else []
     if any(options.get(each) for each in LISTING_OPTIONS):
-        return servers or ["localhost"]
+        return first or ["localhost"]
     if errors := _no_task_errors(groups, options):
         raise AnsibleError("; ".join(errors))
     # --limit also applies to localhost. So the play takes every host that is left, which also tells the guard who they are.
-    return [*servers, "all", "localhost"] if options.get("subset") else servers or ["localhost"]
+    return [*first, "all", "localhost"] if options.get("subset") else first or ["localhost"]
 
 
 def _no_task_errors(groups: Groups, options: t.Mapping[str, t.Any]) -> list[str]:

@@ -167,6 +167,31 @@ def test_required_variable_may_be_in_the_inventory_and_use_the_default_of_a_role
     assert node.has_connected, printed
 
 
+def test_required_variable_may_be_one_of_the_chosen_host(node: ControlNode) -> None:
+    node.write("env/own.yml", {"all": {"hosts": {"m2": {"sso_original_files": ["applications.xml"]}}}})
+    _code, printed = node.run("holdfast.sso.import_original -i env -e sso_store_host=m2")
+    assert node.has_connected, printed
+
+
+def test_condition_of_an_import_may_be_a_fact_of_the_playbooks_own_host(node: ControlNode) -> None:
+    decide = {"hosts": "localhost", "gather_facts": False, "tasks": [{"set_fact": {"is_due": False}}]}
+    node.write("own.yml", [decide, {"import_playbook": "holdfast.sso.change_password", "when": "is_due"}])
+    code, printed = node.run("own.yml -i env")
+    assert code == 0, printed
+
+
+def test_condition_of_an_import_does_not_turn_the_strict_check_on(node: ControlNode) -> None:
+    node.write("own.yml", [{"import_playbook": f"{PROJECT}/playbooks/guard/strict.yml", "when": "inventory_hostname != groups.sso_servers[0]"}])
+    code, printed = node.run("own.yml -i env")
+    assert (code, node.has_connected) == (0, False), printed
+
+
+def test_status_needs_only_clients(node: ControlNode) -> None:
+    node.write("clients.yml", {"sso_clients": {"hosts": {"web1": {}}}})
+    code, printed = node.run("holdfast.sso.status -i clients.yml")
+    assert (code, node.has_connected) == (0, True), printed
+
+
 def test_status_of_dead_hosts_fails_only_with_sso_strict(node: ControlNode) -> None:
     assert node.run("holdfast.sso.status -i env")[0] == 0
     node.write("env/group_vars/sso_servers.yml", {"sso_strict": True})

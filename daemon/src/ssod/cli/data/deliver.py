@@ -3,7 +3,7 @@
 import os
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -91,8 +91,10 @@ def check(
 
 
 def _list_installed(plan: Plan) -> list[str]:
-    with _reading_state():
+    """Only root may read the state. For other users, all deliveries count as installed, which turns some errors into warnings."""
+    with suppress(NotAllowed), _reading_state():
         return list(read_state(plan.state_file).deliveries)
+    return [each.name for each in plan.deliveries]
 
 
 @app.command()
