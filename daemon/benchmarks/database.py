@@ -135,17 +135,20 @@ class Site:
         self.asked = ServerLoad()
 
     def lead_to_primary(self, attached: bool) -> None:
+        deadline = time.monotonic() + 90
         to, off = (self._primary, self._copy) if attached else (self._copy, self._primary)
 
         def moved() -> bool:
             with contextlib.suppress(psycopg.OperationalError):  # too many connections at once, on a slow machine
-                return len(to.rows(_LISTENERS)) > self._count and not off.rows(_FLEET)
+                listening, left = len(to.rows(_LISTENERS)), len(off.rows(_FLEET))
+                assert time.monotonic() < deadline, f"{listening} servers listen in the other database, and {left} connections stay"
+                return listening > self._count and not left
             return False
 
         # On the CPU of the servers, the copy would be too slow for all their logins. pgbench does not need its CPU now.
         self._copy.pin(SERVER_CPU)
         self._address.move_to(to.port)
-        wait_for(moved, "all servers use the other database", 90)
+        wait_for(moved, "all servers use the other database", 100)
         time.sleep(SETTLE_SECONDS)  # nothing reports when all servers have read what they need first
         self._copy.pin(LOAD_CPU)
 

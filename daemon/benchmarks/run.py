@@ -300,7 +300,6 @@ def measure(plan: Plan, cache: Path) -> list[Figure]:
 
 
 def measure_database(plan: Plan) -> list[Figure]:
-    """Run this after the other servers have ended, because it uses both CPUs."""
     log(f"the cost to the database, {plan.pairs} pairs of pgbench")
     with tempfile.TemporaryDirectory(prefix="hf-bench-") as root:
         return database.cost(Path(root), SERVERS, plan.pairs, plan.pgbench_seconds)
@@ -312,8 +311,8 @@ def _exit_on_signal(number: int, _frame: object) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="fewer and shorter rounds, only of requests: about a minute")
-    parser.add_argument("--database", action="store_true", help="only the cost to the database")
+    parser.add_argument("--quick", action="store_true", help="fewer and shorter rounds: about a minute")
+    parser.add_argument("--database", action="store_true", help="the cost to the database instead")
     parser.add_argument("--report", type=Path, help="default: reports/benchmark.json; of --database: benchmark-database.json")
     parser.add_argument("--cache", type=Path, default=REPOSITORY / ".cache" / "benchmarks", help="where OpenBao's binary is kept")
     options = parser.parse_args()
@@ -321,9 +320,7 @@ def main() -> int:
     try:
         check_h2load()
         plan = QUICK if options.quick and not options.database else FULL
-        figures = [] if options.database else measure(plan, options.cache)
-        if plan.pairs:
-            figures += measure_database(plan)
+        figures = measure_database(plan) if options.database else measure(plan, options.cache)
     except (LoadFailed, AssertionError) as error:  # AssertionError: `wait_for` waited for too long
         log(str(error))
         return 2
