@@ -25,7 +25,7 @@ from holdfast import pid_of
 from load import LoadFailed
 from pki import Authority
 from postgres import SUPERUSER, Postgres
-from processes import LOAD_CPU, SERVER_CPU, cpu_seconds, pin
+from processes import LOAD_CPU, SERVER_CPU, cpu_seconds, lower_priority, pin
 from servers import FIELDS, Server, make_ready
 from waiting import wait_for
 
@@ -232,6 +232,7 @@ def started(root: Path, count: int) -> Iterator[Site]:
         attach(servers)
         for server in servers:
             pin(pid_of(server), LOAD_CPU)
+            lower_priority(pid_of(server))  # otherwise they starve their proxy, and every login times out
         copy = Database(authority, LOAD_CPU, of=primary)
         stack.callback(copy.remove)
         copy.start()

@@ -31,6 +31,12 @@ def pin(pid: int, cpu: int) -> None:
             os.sched_setaffinity(int(task), {cpu})
 
 
+def lower_priority(pid: int) -> None:
+    for task in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(ProcessLookupError):  # a thread that has just ended
+            os.setpriority(os.PRIO_PROCESS, int(task), 19)
+
+
 @contextlib.contextmanager
 def running(command: list[str], **options: Any) -> Any:
     """Run a process until the end of the block, even if the block raises."""
