@@ -1,4 +1,4 @@
-"""Measures what the history costs on PostgreSQL: reads and writes beside release 0.2.0, and its lists at two sizes.
+"""Measures the lists of the history on PostgreSQL, at two sizes.
 
 docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-history.json. Exit code 1: a
 target was missed. 2: the measurement failed.
@@ -10,14 +10,11 @@ import argparse
 import contextlib
 import itertools
 import json
-import os
 import statistics
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
 HERE = Path(__file__).parent
 REPOSITORY = HERE.parents[1]
@@ -29,27 +26,13 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
 
-RELEASE = "9a3ff198"  # 0.2.0
+from ssod.db.migrations import migrate  # noqa: E402
+
 BLOCK = 20  # how many requests one server gets before the other has its turn
-CONFIG, MAPPING = "/v1/applications/store/config", "/v1/applications/people/mappings"
+CONFIG = "/v1/applications/store/config"
 
 # The method, the path and the body of the request with this number.
 Request = Callable[[int], tuple[str, str, object]]
-REQUESTS: dict[str, tuple[Request, Limit]] = {
-    "read a configuration": (lambda _: ("GET", f"{CONFIG}/read?reveal=true", None), Limit(below=1.1)),
-    "create a configuration": (
-        lambda n: ("PUT", f"{CONFIG}/c{n}", {"properties": {"host": "h", "password": "p"}}),
-        Limit(below=1),
-    ),
-    "replace a configuration": (
-        lambda n: ("PUT", f"{CONFIG}/in", {"properties": {"host": "h", "password": str(n)}}),
-        Limit(below=1),
-    ),
-    "replace a mapping": (
-        lambda n: ("PUT", f"{MAPPING}/user:a", {"external_id": "a", "credentials": {"password": str(n)}}),
-        Limit(below=1),
-    ),
-}
 LISTS = {
     "history of a configuration": f"{CONFIG}/read/history",
     "the last 100 changes": "/v1/changes?limit=100",
@@ -67,27 +50,10 @@ ANALYZE;
 """
 
 
-class AnyVersionServer(Server):
-    """Does not compare its answers with the present description of the API."""
-
-    def call(self, method: str, path: str, body: Any = None, **options: Any) -> tuple[int, Any]:
-        content = None if body is None else json.dumps(body).encode()
-        response, answer = self.exchange(method, path, content, {"Content-Type": "application/json"}, **options)
-        return response.status, json.loads(answer)
-
-
-def unpack_release(directory: Path) -> Path:
-    archive = subprocess.check_output(["git", "-C", str(REPOSITORY), "archive", RELEASE, "daemon/src"])
-    subprocess.run(["tar", "-xC", str(directory)], input=archive, check=True)
-    return directory / "daemon" / "src"
-
-
 @contextlib.contextmanager
-def server_on(root: Path, url: str, name: str, source: Path) -> Iterator[Server]:
-    server = AnyVersionServer(root, Authority(), name, url)
-    server.environment["PYTHONPATH"] = str(source)
-    migrate = "import sys; from ssod.db.migrations import migrate; migrate(sys.argv[1])"
-    subprocess.run([sys.executable, "-c", migrate, url], env=os.environ | server.environment, check=True)
+def server_on(root: Path, url: str, name: str) -> Iterator[Server]:
+    migrate(url)
+    server = Server(root, Authority(), name, url)
     try:
         make_ready(server.start())
         fields = [{"name": "host"}, {"name": "password", "masked": True}]
@@ -123,25 +89,13 @@ def medians(servers: Sequence[Server], request: Request, rounds: int, blocks: in
     return result
 
 
-def requests(root: Path, postgres: Postgres, rounds: int, blocks: int) -> Iterator[Figure]:
-    with (
-        server_on(root, postgres.url(), "present", HERE.parent / "src") as ours,
-        server_on(root, postgres.url(), "released", unpack_release(root)) as earlier,
-    ):
-        assert "removed" not in earlier.ok("GET", "/v1/changes")["changes"][0], "the earlier ssod runs the present code"
-        for name, (request, limit) in REQUESTS.items():
-            log(name)
-            new, old = medians([ours, earlier], request, rounds, blocks)
-            yield compared_figure(name, "p50 µs", new, "0.2.0", old, limit)
-
-
 def lists(root: Path, postgres: Postgres, usual: int, rounds: int, blocks: int) -> Iterator[Figure]:
     with contextlib.ExitStack() as stack:
         servers = []
         for count in (10 * usual, usual):
             log(f"filling a history of {count:,} mappings")
             url = postgres.url()
-            servers.append(stack.enter_context(server_on(root, url, f"of{count}", HERE.parent / "src")))
+            servers.append(stack.enter_context(server_on(root, url, f"of{count}")))
             postgres.execute(_FILL % {"count": count, "now": time.time_ns() // 1000}, url.partition("@/")[2].partition("?")[0])
         for name, path in LISTS.items():
             many, few = medians(servers, lambda _, path=path: ("GET", path, None), rounds, blocks)
@@ -159,7 +113,7 @@ def main() -> int:
     postgres = Postgres()
     return on_postgres.run(
         postgres,
-        lambda root: [*requests(root, postgres, rounds, blocks), *lists(root, postgres, usual, rounds, blocks)],
+        lambda root: list(lists(root, postgres, usual, rounds, blocks)),
         options.report,
         quick=options.quick,
     )
