@@ -27,7 +27,7 @@ argument_specs:
       sso_database_max_connections:
         description:
           - How many connections PostgreSQL accepts, as in its C(max_connections). A change restarts PostgreSQL.
-          - An SSO server normally has up to 3 connections. While tables are locked, it has up to 11. The default is enough for a
+          - An SSO server normally has 3 connections, up to 6 while it writes, and 11 while tables are locked. The default is enough for a
             hundred servers.
         type: int
         default: 300

@@ -1,4 +1,4 @@
-"""The pool of connections to PostgreSQL. A database allows few for each server, so a server keeps more only while it writes."""
+"""The pool of connections to PostgreSQL. A database allows few, so a server keeps more only while its writes need them."""
 
 import time
 
@@ -17,13 +17,22 @@ class ConnectionPool(QueuePool):
     """Its `pool_size` must be WRITING_CONNECTIONS."""
 
     _writes_until = float("-inf")
+    _most_in_use = 0
 
     def note_write(self) -> None:
         self._writes_until = time.monotonic() + WRITING_SECONDS
 
     def close_spare_connections(self) -> None:
-        """Call this regularly. It does not block."""
-        while self.checkedin() > IDLE_CONNECTIONS and time.monotonic() >= self._writes_until:
+        """Call this every WRITING_SECONDS. It keeps as many as were in use at once since the last call. It does not block."""
+        needed, self._most_in_use = self._most_in_use, 0
+        self._close_all_but(max(IDLE_CONNECTIONS, needed if self._is_writing else 0))
+
+    @property
+    def _is_writing(self) -> bool:
+        return time.monotonic() < self._writes_until
+
+    def _close_all_but(self, count: int) -> None:
+        while self.checkedin() > count:
             try:
                 spare = self._pool.get(block=False)
             except Empty:  # other threads have just taken them
@@ -34,5 +43,7 @@ class ConnectionPool(QueuePool):
                 self._dec_overflow()
 
     def _do_return_conn(self, record: ConnectionPoolEntry) -> None:
+        self._most_in_use = max(self._most_in_use, self.checkedout())
         super()._do_return_conn(record)
-        self.close_spare_connections()
+        if not self._is_writing:
+            self._close_all_but(IDLE_CONNECTIONS)

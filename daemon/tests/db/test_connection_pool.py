@@ -1,0 +1,18 @@
+"""A server that writes keeps only the connections that it needs."""
+
+import sqlite3
+
+from ssod.db.engine.pool import IDLE_CONNECTIONS, WRITING_CONNECTIONS, ConnectionPool
+
+
+def test_few_writes_do_not_keep_the_connections_of_an_earlier_burst() -> None:
+    pool = ConnectionPool(lambda: sqlite3.connect(":memory:"), pool_size=WRITING_CONNECTIONS, use_lifo=True)
+    kept = []
+    for at_once in (WRITING_CONNECTIONS, 3, 1):
+        pool.note_write()
+        for connection in [pool.connect() for _ in range(at_once)]:
+            connection.close()
+        pool.close_spare_connections()
+        kept.append(pool.checkedin())
+    pool.dispose()
+    assert kept == [WRITING_CONNECTIONS, 3, IDLE_CONNECTIONS]
