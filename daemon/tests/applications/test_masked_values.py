@@ -74,6 +74,25 @@ def test_cached_value_is_masked_as_soon_as_its_field_is_removed(run: Run) -> Non
     run(scenario)
 
 
+@pytest.mark.parametrize("is_same", [True, False])
+def test_server_does_not_go_back_behind_a_write_that_changes_nothing(run: Run, is_same: bool) -> None:
+    """The notification of the other server's write has not arrived. With other values in the cache, the first read is skipped."""
+
+    async def scenario(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        await define(m1, "store")
+        await write(m1, "in", VALUES)
+        m2.feed.mark_connected()
+        await read(m2, "values", reveal=True)
+        new = VALUES if is_same else VALUES | {"password": "new"}
+        for values in (VALUES | {"password": "between"}, new):
+            await write(m1, "in", values)
+        await write(m2, "in", new)
+        assert (await m2.configs.get(USER, "store", "in", reveal=True)).record.version == 3
+
+    run(scenario)
+
+
 def test_merge_checks_the_stored_row_again_in_its_transaction(run: Run) -> None:
     """Otherwise, it would sign values that somebody has put there since its first read."""
 

@@ -144,6 +144,12 @@ class ConfigReader(ServiceBase):
         cached = None if self._may_have_lost_rows(application) else self._cache.get_fresh(_cache_key(application, name))
         return cached.record if cached is not None and cached.lost_at is None else None
 
+    def forget_older(self, application: Application, name: str, version: int) -> None:
+        """The caller knows of this version, whose notification may still be on its way."""
+        cached = self._cache.get_fresh(_cache_key(application, name))
+        if cached is not None and cached.record.version < version:
+            self._cache.invalidate(Change("config", application.name, name))
+
     async def keep_written(self, application: Application, name: str, write: Awaitable[WrittenEntry]) -> WrittenEntry:
         """Wait for a write, and keep its row, so that the first read needs no database."""
         with self._cache.writing(_cache_key(application, name)) as keep:
@@ -152,6 +158,7 @@ class ConfigReader(ServiceBase):
             if state and state.row and state.identity == application.identity and not self._may_have_lost_rows(application):
                 record = config_from_row(state.row.columns, dict(state.row.values))
                 keep(_CachedConfig(record, {}, state, is_written=True), written.transaction)
+        self.forget_older(application, name, written.version)  # another server may have written the same values
         return written
 
     def _may_have_lost_rows(self, application: Application) -> bool:
@@ -271,9 +278,7 @@ class ConfigReader(ServiceBase):
         """The version that a read with `reveal` would return. This discloses no value, so it is not audited."""
         application = await self._policy.load_served_application(application_name)
         self._authorize_read(call, application, reveal=True)
-        cached = self._cache.get_fresh(_cache_key(application, name))
-        if cached is not None and cached.record.version < wanted:  # the notification of that write may still be on its way
-            self._cache.invalidate(Change("config", application.name, name))
+        self.forget_older(application, name, wanted)
         return (await self._read_through_cache(application, name)).cached.record.version
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:

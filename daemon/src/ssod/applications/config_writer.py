@@ -80,6 +80,7 @@ class ConfigWriter(ServiceBase):
         if dry_run and before is None and options.generate:
             await self._executor(self._repository.refuse_to_generate_if_deleted, application, name)
         if dry_run or (before is not None and before.rejected is None and not (changes or new_dates or options.is_cas)):
+            self._reader.forget_older(application, name, version)
             return WrittenEntry(version, changes, before.updated_at if before else self._node.utc_now(), new_dates)
 
         async def write(keyring: Keyring) -> WrittenEntry:
