@@ -6,3 +6,5 @@ minor_changes:
 bugfixes:
   - ssod - a redemption no longer deletes all used tickets at once, which could lock SQLite for seconds.
   - snapshots - a large store no longer leaves a change unsaved for more than five minutes, while a snapshot takes less than 90 s.
+  - ssod - a write no longer reports success if somebody has cancelled its wait for a synchronous replica.
+  - ssod - after a write that changes nothing, the same server no longer answers with an older version from its cache.

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import psycopg
@@ -21,6 +22,16 @@ PATH = "/v1/applications/app/config"
 @pytest.fixture(scope="module")
 def pair(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
     return shared_fleet("m1", "s1", url=postgres.url())
+
+
+@pytest.fixture
+def own_postgres() -> Iterator[Postgres]:
+    server = Postgres()
+    try:
+        server.start()
+        yield server
+    finally:
+        server.remove()
 
 
 def write(server: Server, name: str, password: str) -> int:
@@ -71,3 +82,18 @@ def test_writers_reuse_their_connections_and_give_them_back(pair: Fleet) -> None
         assert run_concurrently([partial(work, writer) for writer in range(8)]) == [list(range(1, 41))] * 8
         wait_for(lambda: count("numbackends") <= 1 + 2 * (IDLE_CONNECTIONS + 1), "each server has its three connections again")
         assert count("sessions") - before <= 3 * WRITING_CONNECTIONS
+
+
+@pytest.mark.usefixtures("postgres")  # it skips the test without PostgreSQL
+def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Postgres, fleet: Callable[..., Fleet]) -> None:
+    """PostgreSQL then reports a commit, which a failover would lose."""
+    m1 = fleet("m1", url=own_postgres.url())["m1"]
+    own_postgres.execute("ALTER SYSTEM SET synchronous_standby_names = 'absent'")
+    own_postgres.execute("SELECT pg_reload_conf()")
+    cancel = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    wait_for(lambda: own_postgres.value(cancel), "the master's heartbeat has waited for the replica")
+    with ThreadPoolExecutor(1) as pool:
+        answer = pool.submit(m1.call, "PUT", f"{PATH}/db", {"properties": {"password": "new"}})
+        wait_for(lambda: own_postgres.value(cancel) is not None and answer.done(), "the write has ended")
+    status, problem = answer.result()
+    assert (status, "a failover could lose it" in problem["detail"]) == (503, True), problem

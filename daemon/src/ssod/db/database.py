@@ -3,6 +3,7 @@
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
+from functools import partial
 from typing import Any
 
 from sqlalchemy import Engine, Executable, Row, event, select
@@ -23,6 +24,8 @@ from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 
+_CANCELLED_WAITS_INFO_KEY = "holdfast cancelled waits"
+
 
 class TableLocked(DatabaseUnavailable):
     """The database works, but a statement had to wait too long for a lock."""
@@ -34,6 +37,12 @@ class ConnectionLost(DatabaseUnavailable):
 
 class DuplicateRow(VersionConflict):
     """A key or a reference of the database has refused a row."""
+
+
+def _note_cancelled_wait(info: dict[str, Any], notice: Any) -> None:
+    """If somebody cancels the wait for a synchronous replica, the commit succeeds with a warning. Its text may be translated."""
+    if notice.source_function == "SyncRepWaitForLSN" and notice.severity_nonlocalized == "WARNING":
+        info.get(_CANCELLED_WAITS_INFO_KEY, []).append(notice.message_primary)
 
 
 class Database:
@@ -83,6 +92,7 @@ class Database:
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
         self._may_be_replaced = True
         self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
+        connection.add_notice_handler(partial(_note_cancelled_wait, record.info))
 
     def _on_connection_lost(self, *_: object) -> None:
         if self._lost_at is None:
@@ -157,6 +167,7 @@ class Database:
                 connection = SigningConnection(engine, signer)
                 with connection, connection.begin():
                     pending = collect_announced_changes(connection)
+                    cancelled_waits = connection.info[_CANCELLED_WAITS_INFO_KEY] = list[str]()
                     if self._may_be_replaced and self._own_environments():
                         self.require_own_environment(connection.scalar(select(t.environment.c.id)))
                     yield connection
@@ -165,6 +176,11 @@ class Database:
                     if self.dialect_name == "postgresql":
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
+                if cancelled_waits:
+                    raise DatabaseUnavailable(
+                        f"the SSO database has the change, but a failover could lose it: {cancelled_waits[0]}",
+                        next_step="bring its synchronous replica back, then check that the change is there",
+                    )
             except SQLAlchemyError:
                 if is_committing:
                     signer.commit_withdrawals()
