@@ -48,6 +48,18 @@ WANTED_PAIRS_SQL = {
 }
 
 
+def bulk_update_sql(table: str, arrays: Mapping[str, str], condition: str, changes: str, *, skips_locked: bool = False) -> str:
+    """For PostgreSQL: update each row `r` that meets the `condition` for a row `n` of the `arrays`, which are parameters by name.
+
+    Outdated statistics can show a large table as empty. PostgreSQL would then compare all its rows with all of `n`. So LATERAL
+    searches for each in the index, and the subqueries and the LIMIT make the planner expect only one.
+    """
+    rows = f"unnest({', '.join(f'(SELECT {each})' for each in arrays.values())}) AS n({', '.join(arrays)})"
+    find = f"SELECT r.ctid FROM {table} AS r WHERE {condition} OFFSET 0{' FOR UPDATE SKIP LOCKED' if skips_locked else ''}"  # noqa: S608
+    found = f"SELECT found.ctid AS place, n.* FROM {rows}, LATERAL ({find}) AS found LIMIT (SELECT NULL::bigint)"  # noqa: S608
+    return f"UPDATE {table} AS r SET {changes} FROM ({found}) AS n WHERE r.ctid = n.place"  # noqa: S608  our own tables
+
+
 def encode_pairs(pairs: Iterable[Sequence[str]]) -> str:
     return msgspec.json.encode(list(pairs)).decode()
 

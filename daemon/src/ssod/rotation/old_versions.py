@@ -10,6 +10,7 @@ from sqlalchemy import Connection, bindparam, func, select, tuple_, update
 
 from ssod.core.history import EntryKind
 from ssod.db import schema as t
+from ssod.db.bulk import bulk_update_sql
 from ssod.db.database import Repository
 from ssod.db.entries import take_batch
 from ssod.db.environment import require_master_with_secret
@@ -23,13 +24,12 @@ _UPDATE_ONE = (
     .where(*(column == bindparam(f"new_{column.name}") for column in _KEY), _OLD.envelope == bindparam("new_before"))
     .values(key_id=bindparam("new_key_id"), envelope=bindparam("new_envelope"))
 )
-_UPDATE_MANY_SQL = (
-    "UPDATE old_version AS v SET key_id = n.key_id, envelope = n.envelope FROM ("
-    "SELECT v.ctid AS row, n.key_id, n.envelope FROM old_version AS v "
-    "JOIN unnest(%b::text[], %b::text[], %b::text[], %b::integer[], %b::bytea[], %b::bytea[], %b::bytea[]) "
-    "AS n(application, kind, name, version, before, key_id, envelope) "
-    "USING (application, kind, name, version) WHERE v.envelope = n.before "
-    "FOR UPDATE OF v SKIP LOCKED) AS n WHERE v.ctid = n.row"
+_UPDATE_MANY_SQL = bulk_update_sql(
+    "old_version",
+    {name: f"%b::{kind}[]" for name, kind in zip(_COLUMNS, ("text",) * 3 + ("integer",) + ("bytea",) * 3, strict=True)},
+    "".join(f"r.{column.name} = n.{column.name} AND " for column in _KEY) + "r.envelope = n.before",
+    "key_id = n.key_id, envelope = n.envelope",
+    skips_locked=True,
 )
 
 

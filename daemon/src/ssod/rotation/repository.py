@@ -11,6 +11,7 @@ from sqlalchemy import Connection, Table, bindparam, delete, func, insert, selec
 
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
+from ssod.db.bulk import bulk_update_sql
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.entries import MAX_BATCH_BYTES
@@ -207,13 +208,13 @@ def _store_re_encrypted_values(
 
 def _build_envelope_update_sql(table: Table, owner: str) -> str:
     # %b sends the arrays in binary form. As text, they would take more CPU time than everything else in a rotation.
-    return (
-        f"UPDATE {table.name} AS v SET key_id = %(key_id)b, envelope = n.envelope FROM ("  # noqa: S608  of our own two tables
-        f"SELECT v.ctid AS row, n.envelope FROM {table.name} AS v "
-        "JOIN unnest(%(applications)b::text[], %(owners)b::text[], %(fields)b::text[], %(before)b::bytea[], %(envelopes)b::bytea[])"
-        " AS n(application, owner, field, before, envelope) "
-        f"ON v.application = n.application AND v.{owner} = n.owner AND v.field = n.field AND v.envelope = n.before "
-        "FOR UPDATE OF v SKIP LOCKED) AS n WHERE v.ctid = n.row"
+    kinds = {"applications": "text", "owners": "text", "fields": "text", "before": "bytea", "envelopes": "bytea"}
+    return bulk_update_sql(
+        table.name,
+        {name: f"%({name})b::{kind}[]" for name, kind in kinds.items()},
+        f"r.application = n.applications AND r.{owner} = n.owners AND r.field = n.fields AND r.envelope = n.before",
+        "key_id = %(key_id)b, envelope = n.envelopes",
+        skips_locked=True,
     )
 
 

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, bindparam, select, update
 
 from ssod.core.rights import Verdict
-from ssod.db.bulk import delete_and_return
+from ssod.db.bulk import bulk_update_sql, delete_and_return
 from ssod.db.pagination import Key, KeyedRow, attach_field_values
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SERVERS, SSO_SWITCH, Columns, Envelopes, SignedTable
@@ -80,10 +80,11 @@ def _touched_columns(table: SignedTable) -> list[str]:
 def _bulk_update_sql(table: SignedTable) -> str:
     # One statement with arrays in binary form (%b) takes a fraction of the time of many short ones.
     keys = table.key_columns
-    return (
-        f"UPDATE {table.name} AS r SET signature = n.new{''.join(f', {name} = r.{name}' for name in _touched_columns(table))} "  # noqa: S608  our own tables
-        f"FROM unnest({'%b::text[], ' * len(keys)}%b::bytea[], %b::bytea[]) AS n({', '.join(keys)}, old, new) "
-        f"WHERE {''.join(f'r.{key} = n.{key} AND ' for key in keys)}r.signature IS NOT DISTINCT FROM n.old"
+    return bulk_update_sql(
+        table.name,
+        dict.fromkeys(keys, "%b::text[]") | {"old": "%b::bytea[]", "new": "%b::bytea[]"},
+        "".join(f"r.{key} = n.{key} AND " for key in keys) + "r.signature IS NOT DISTINCT FROM n.old",
+        "signature = n.new" + "".join(f", {name} = r.{name}" for name in _touched_columns(table)),
     )
 
 

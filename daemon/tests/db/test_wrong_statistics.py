@@ -1,0 +1,54 @@
+"""Updates of many rows find each through the index, even if PostgreSQL believes that the table is nearly empty.
+
+It does so if autovacuum has visited the table during a long import or restore.
+"""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from databases import create_schema
+from postgres import Postgres
+from sqlalchemy import Connection
+
+from ssod.db.database import FORCE_INDEX_SCAN_SQL
+from ssod.db.engine import create_database_engine
+from ssod.db.signing.rows import NewSignature, store_signatures
+from ssod.db.signing.tables import CONFIGS
+from ssod.rotation.repository import _BULK_ENVELOPE_UPDATE_SQL
+
+ROWS, NAMES = 10_000, [f"c{number}" for number in range(1, 501)]
+FILL = f"""
+SET session_replication_role = replica;
+INSERT INTO config (application, name, version, updated_at) SELECT 'app', 'c' || n, 1, now() FROM generate_series(1, {ROWS}) n;
+INSERT INTO config_value SELECT application, name, 'password', 'key', 'old' FROM config;
+UPDATE pg_class SET reltuples = 1, relpages = pg_relation_size(oid) / 8192 WHERE relname ~ '^config(_value)?(_pkey)?$';
+"""  # noqa: S608
+ROWS_READ = "SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE relname ~ '^config'"
+
+
+@pytest.fixture
+def connection(postgres: Postgres) -> Iterator[Connection]:
+    create_schema(url := postgres.url())
+    engine = create_database_engine(url, no_timeouts=True)
+    with engine.begin() as connection:
+        connection.exec_driver_sql(FILL + FORCE_INDEX_SCAN_SQL)
+        yield connection
+    engine.dispose()
+
+
+def sign(connection: Connection) -> object:
+    rows = [NewSignature({"application": "app", "name": name, "signature": None}, b"new") for name in NAMES]
+    return store_signatures(connection, CONFIGS, rows)
+
+
+def re_encrypt(connection: Connection) -> object:
+    same = {"applications": "app", "fields": "password", "before": b"old", "envelopes": b"new"}
+    arrays = {name: [value] * len(NAMES) for name, value in same.items()}
+    return connection.exec_driver_sql(_BULK_ENVELOPE_UPDATE_SQL["config"], {"key_id": b"key", "owners": NAMES, **arrays})
+
+
+@pytest.mark.parametrize("work", [sign, re_encrypt])
+def test_statement_reads_only_its_own_rows(connection: Connection, work: Callable[[Connection], object]) -> None:
+    before = connection.exec_driver_sql(ROWS_READ).scalar_one()
+    work(connection)
+    assert len(NAMES) <= connection.exec_driver_sql(ROWS_READ).scalar_one() - before <= 4 * len(NAMES)
