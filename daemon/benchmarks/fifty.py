@@ -2,8 +2,8 @@
 
 Each certificate in DIRECTORY is one server. It uses ssod's own client, with the same long poll and jitter. It does not read the
 database, because such reads would add no load to the master. A server prints one line when it receives a new keyring ("new 123.4"),
-when a request fails ("failed ..."), and when the master answers again ("back 123.4"). The number is the time by the monotonic
-clock, which is the same in all processes.
+when a request fails ("failed ..."), when it loses the master ("lost 123.4"), and when the master answers again ("back 123.4"). The
+number is the time by the monotonic clock, which is the same in all processes.
 """
 
 from __future__ import annotations
@@ -57,6 +57,8 @@ async def follow(peers: PeerClient, master: ServerRecord, etag: str) -> None:
             fetched = await peers.fetch_keyring(master, etag, wait)
         except PeerFailed as error:
             print("failed", error, flush=True)
+            if attached:
+                print("lost", time.monotonic(), flush=True)
             attached, wait = False, 0.0
             await asyncio.sleep(1)  # as ssod does, before it asks again
             continue

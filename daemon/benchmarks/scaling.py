@@ -187,7 +187,7 @@ class SimulatedServers:
         return sum(line.startswith("failed") for line in self._lines())
 
     def last(self, said: str, since: float) -> float:
-        """The seconds from `since` until the last server has printed `said`: "new" or "back"."""
+        """The seconds from `since` until the last server has printed `said`: "new", "lost" or "back"."""
 
         def moments() -> list[float]:
             return [float(line.split()[1]) - since for line in self._lines() if line.startswith(said)]
@@ -206,7 +206,10 @@ class SimulatedServers:
 
     def time_reconnect(self) -> float:
         """Kill the master and start it again. Returns the seconds from its start until the last server is attached."""
+        killed = time.monotonic()
         self._master.stop(signal.SIGKILL)
+        # Otherwise a request that is sent again could reach the new process. Its server would never fail, and never say "back".
+        self.last("lost", killed)
         began = time.monotonic()
         self._master.start()
         return self.last("back", began)
