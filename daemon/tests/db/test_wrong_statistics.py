@@ -1,4 +1,4 @@
-"""Updates of many rows find each through the index, even if PostgreSQL believes that the table is nearly empty.
+"""Reads and updates of many rows find each through the index, even if PostgreSQL believes that the table is nearly empty.
 
 It does so if autovacuum has visited the table during a long import or restore.
 """
@@ -10,20 +10,29 @@ from databases import create_schema
 from postgres import Postgres
 from sqlalchemy import Connection
 
+from ssod.core.rights import RowId
+from ssod.db import schema as t
 from ssod.db.database import FORCE_INDEX_SCAN_SQL
 from ssod.db.engine import create_database_engine
+from ssod.db.pagination import read_rows_by_keys
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import CONFIGS
+from ssod.local_copy.source import _read_sizes
+from ssod.mappings.repository import release_accounts
 from ssod.rotation.repository import _BULK_ENVELOPE_UPDATE_SQL
 
 ROWS, NAMES = 10_000, [f"c{number}" for number in range(1, 501)]
+KEYS = [("app", name) for name in NAMES]
 FILL = f"""
 SET session_replication_role = replica;
 INSERT INTO config (application, name, version, updated_at) SELECT 'app', 'c' || n, 1, now() FROM generate_series(1, {ROWS}) n;
 INSERT INTO config_value SELECT application, name, 'password', 'key', 'old' FROM config;
-UPDATE pg_class SET reltuples = 1, relpages = pg_relation_size(oid) / 8192 WHERE relname ~ '^config(_value)?(_pkey)?$';
+INSERT INTO mapping SELECT application, name, name, name, 0, false, false, 1, now() FROM config;
+UPDATE pg_class SET reltuples = 1, relpages = pg_relation_size(oid) / 8192 WHERE relname ~ '^(config|mapping)';
+-- With fewer than two rows, both indexes of this table cost the same, and no statement can choose between them.
+UPDATE pg_class SET reltuples = 2 WHERE relname ~ '^mapping';
 """  # noqa: S608
-ROWS_READ = "SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE relname ~ '^config'"
+ROWS_READ = "SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE relname ~ '^(config|mapping)'"
 
 
 @pytest.fixture
@@ -47,7 +56,23 @@ def re_encrypt(connection: Connection) -> object:
     return connection.exec_driver_sql(_BULK_ENVELOPE_UPDATE_SQL["config"], {"key_id": b"key", "owners": NAMES, **arrays})
 
 
-@pytest.mark.parametrize("work", [sign, re_encrypt])
+def read_values(connection: Connection) -> object:
+    return list(read_rows_by_keys(connection, t.config_value, KEYS))
+
+
+def read_mappings(connection: Connection) -> object:
+    return list(read_rows_by_keys(connection, t.mapping, KEYS))
+
+
+def read_sizes(connection: Connection) -> object:
+    return _read_sizes(connection, CONFIGS, [RowId(CONFIGS.name, key) for key in KEYS])
+
+
+def release(connection: Connection) -> None:
+    release_accounts(connection, KEYS)
+
+
+@pytest.mark.parametrize("work", [sign, re_encrypt, read_values, read_mappings, read_sizes, release])
 def test_statement_reads_only_its_own_rows(connection: Connection, work: Callable[[Connection], object]) -> None:
     before = connection.exec_driver_sql(ROWS_READ).scalar_one()
     work(connection)

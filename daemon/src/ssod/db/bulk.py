@@ -20,6 +20,7 @@ from sqlalchemy import (
     String,
     Table,
     Text,
+    TextualSelect,
     bindparam,
     delete,
     func,
@@ -67,9 +68,24 @@ def encode_pairs(pairs: Iterable[Sequence[str]]) -> str:
 def is_any_pair(
     connection: Connection, first: Column[str], second: Column[str], pairs: Iterable[Sequence[str]]
 ) -> ColumnElement[bool]:
-    """A condition with a single parameter, for which both databases use an index of these columns."""
+    """A condition with a single parameter. To find rows of a large table by their keys, use `where_any_pair`."""
+    return tuple_(first, second).in_(_wanted_pairs(connection, pairs))
+
+
+def where_any_pair(
+    connection: Connection, query: Select[Any], first: Column[str], second: Column[str], pairs: Iterable[Sequence[str]]
+) -> Select[Any]:
+    """Like `where_any_of`, for the first two columns of an index."""
+    if connection.dialect.name != "postgresql":
+        return query.where(is_any_pair(connection, first, second, pairs))
+    wanted = _wanted_pairs(connection, dict.fromkeys((pair[0], pair[1]) for pair in pairs)).subquery()
+    found = query.where(first == wanted.c.application, second == wanted.c.name).offset(0).lateral()
+    return select(found).select_from(wanted.join(found, true()))
+
+
+def _wanted_pairs(connection: Connection, pairs: Iterable[Sequence[str]]) -> TextualSelect:
     wanted = text(WANTED_PAIRS_SQL[connection.dialect.name]).bindparams(bindparam("keys", encode_pairs(pairs), unique=True))
-    return tuple_(first, second).in_(wanted.columns(application=Text, name=Text))
+    return wanted.columns(application=Text, name=Text)
 
 
 def postgresql_type(column: Column[Any]) -> str:

@@ -7,7 +7,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Table, select, tuple_
 
-from ssod.db.bulk import is_any_pair
+from ssod.db.bulk import where_any_pair
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, Database
 from ssod.db.signing.connection import SigningConnection
 
@@ -47,7 +47,7 @@ def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key])
     """The rows whose primary keys begin with these two parts."""
     first, second, *_ = table.primary_key.columns
     if wanted := list(keys):
-        yield from connection.execute(select(table).where(is_any_pair(connection, first, second, wanted)))
+        yield from connection.execute(where_any_pair(connection, select(table), first, second, wanted))
 
 
 def attach_field_values(

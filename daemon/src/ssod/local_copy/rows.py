@@ -6,14 +6,14 @@ from datetime import datetime
 from typing import Any
 
 import msgspec
-from sqlalchemy import ColumnElement, Connection, DateTime, LargeBinary, select, true
+from sqlalchemy import Connection, DateTime, LargeBinary, Select, select
 
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.crypto.signature import signature_place
 from ssod.core.newest import SignedRow
 from ssod.core.rights import RowId
-from ssod.db.bulk import encode_pairs, is_any_pair
+from ssod.db.bulk import encode_pairs, where_any_pair
 from ssod.db.clock import as_utc
 from ssod.db.entries import entries_from_rows, entries_query, take_batch
 from ssod.db.signing import tables
@@ -39,17 +39,17 @@ def group_by_table(rows: Iterable[RowId]) -> list[tuple[SignedTable, list[RowId]
     return [(table, groups[table.name]) for table in COPIED_TABLES if table.name in groups]
 
 
-def has_any_key(connection: Connection, table: SignedTable, rows: Collection[RowId]) -> ColumnElement[bool]:
+def where_any_key(connection: Connection, query: Select[Any], table: SignedTable, rows: Collection[RowId]) -> Select[Any]:
     first, *others = table.table.primary_key.columns
     if others:
-        return is_any_pair(connection, first, others[0], [row.key for row in rows])
-    return true() if table is tables.SSO_SWITCH else first.in_([row.key[0] for row in rows])
+        return where_any_pair(connection, query, first, others[0], [row.key for row in rows])
+    return query if table is tables.SSO_SWITCH else query.where(first.in_([row.key[0] for row in rows]))
 
 
 def read_signed_rows(connection: Connection, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, SignedRow]:
     """Leaves out the rows that do not exist. One statement reads a row with its values, so that they belong together."""
     if table.values is None:
-        result = connection.execute(select(table.table).where(has_any_key(connection, table, rows)))
+        result = connection.execute(where_any_key(connection, select(table.table), table, rows))
         found = [SignedRow(dict(zip(table.column_names, each, strict=True)), {}) for each in result]
     else:
         kind: Any = table.name

@@ -10,7 +10,7 @@ from sqlalchemy import Connection, func, select, tuple_
 from ssod.core.newest import Found, Known, Record, RowState, SignedRow
 from ssod.core.rights import RowId, Verdict
 from ssod.db import schema as t
-from ssod.db.bulk import is_any_pair
+from ssod.db.bulk import where_any_pair
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, Repository
 from ssod.db.history import read_periods
 from ssod.db.pagination import index_scan_transaction
@@ -19,7 +19,7 @@ from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, SignedTable
 from ssod.local_copy.evidence import HISTORY_TABLES, find_evidence, read_deletions, read_records
-from ssod.local_copy.rows import first_batch, has_any_key, key_ids_of, read_signed_rows
+from ssod.local_copy.rows import first_batch, key_ids_of, read_signed_rows, where_any_key
 from ssod.schemas.applications import Flags
 
 # For more entries than this, ask for their sizes first.
@@ -134,7 +134,7 @@ class CopySource(Repository):
         if table is tables.SERVERS:
             names.remove("version")
         with index_scan_transaction(self._database) as connection:
-            query = select(*(table.table.c[name] for name in names)).where(has_any_key(connection, table, rows))
+            query = where_any_key(connection, select(*(table.table.c[name] for name in names)), table, rows)
             found = [dict(zip(names, each, strict=True)) for each in connection.execute(query)]
         return {table.row_id(each): fingerprint(each) for each in found}
 
@@ -152,6 +152,6 @@ def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId
     assert table.values is not None  # noqa: S101  for the type checker
     first, second, _ = table.values.table.primary_key.columns
     query = select(first, second, func.sum(func.length(table.values.table.c.envelope))).group_by(first, second)
-    found = connection.execute(query.where(is_any_pair(connection, first, second, [row.key for row in rows])))
+    found = connection.execute(where_any_pair(connection, query, first, second, [row.key for row in rows]))
     sizes = {(application, name): size for application, name, size in found}
     return {row: sizes.get((row.key[0], row.key[1]), 0) for row in rows}

@@ -23,7 +23,7 @@ from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SignedTable
 from ssod.local_copy.evidence import HISTORY_TABLES, read_deletions
-from ssod.local_copy.rows import has_any_key, read_signed_rows
+from ssod.local_copy.rows import read_signed_rows, where_any_key
 from ssod.local_copy.source import is_valid_state, read_found
 from ssod.local_copy.write_back_applications import DefinitionChange, plan_definition, write_definition
 from ssod.local_copy.write_back_configs import destroy_again, write_configs
@@ -94,7 +94,7 @@ class WriteBackRepository(Repository):
         """The time of each row's signature, or of its deletion. 0 if it has neither, or if the signature does not fit."""
         with index_scan_transaction(self._database) as connection:
             stamps = {}
-            for each in connection.execute(select(table.table).where(has_any_key(connection, table, rows))).mappings():
+            for each in connection.execute(where_any_key(connection, select(table.table), table, rows)).mappings():
                 signature = connection.signer.inspect(table, each).signature
                 stamps[table.row_id(each)] = signature.signed_at if signature is not None else 0
             deletions = read_deletions(connection, table, [row for row in rows if row not in stamps and table in HISTORY_TABLES])

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, Select, select, update
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
-from ssod.db.bulk import is_any_pair, where_any_of
+from ssod.db.bulk import bulk_update_sql, is_any_pair, where_any_of
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES
 from ssod.db.clock import as_utc
 from ssod.db.database import Database, DuplicateRow, Repository
@@ -23,6 +23,12 @@ from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, VersionConflict
 
 _m, _v = t.mapping.c, t.mapping_value.c
+_RELEASE_ACCOUNTS_SQL = bulk_update_sql(
+    t.mapping.name,
+    {"application": "%b::text[]", "principal": "%b::text[]"},
+    "r.application = n.application AND r.principal = n.principal",
+    "exclusive_id = NULL",
+)
 _MAPPING_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
 
 
@@ -92,7 +98,9 @@ def attributes_of(mapping: Mapping) -> dict[str, Any]:
 
 def release_accounts(connection: Connection, keys: Collection[EntryKey]) -> None:
     """Call this for mappings that are about to be replaced. Otherwise, two principals could not exchange their accounts."""
-    if keys:
+    if keys and connection.dialect.name == "postgresql":
+        connection.exec_driver_sql(_RELEASE_ACCOUNTS_SQL, ([key[0] for key in keys], [key[1] for key in keys]))
+    elif keys:
         connection.execute(
             update(t.mapping).where(is_any_pair(connection, _m.application, _m.principal, keys)).values(exclusive_id=None)
         )
