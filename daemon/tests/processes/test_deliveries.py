@@ -18,6 +18,7 @@ from postgres import running_postgres
 from servers import FIELDS, Fleet, Server
 from waiting import LIMIT, wait_for
 
+OBEY_FILE_MODES = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
 CONFIG = "/v1/applications/app/config/db"
 
 
@@ -44,7 +45,7 @@ class ClientHost:
         return os.environ | {"SSOD_CLIENT_CONFIG": str(self.config)}
 
     def ssoctl(self, *arguments: str | Path, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        command = [sys.executable, "-m", "ssod.cli", *arguments]
+        command = [*OBEY_FILE_MODES, sys.executable, "-m", "ssod.cli", *arguments]
         return subprocess.run(
             command, env=self._environment, input=stdin, capture_output=True, text=True, timeout=LIMIT, check=False
         )
@@ -102,6 +103,8 @@ def test_commands_go_on_to_the_next_server_and_name_all_that_fail(servers: list[
 def test_check_names_a_missing_right_a_missing_field_and_a_wrong_placeholder(servers: list[Server], tmp_path: Path) -> None:
     host = ClientHost(tmp_path / "web1", servers[0])
     servers[0].ok("PUT", "/v1/applications/other", {"enabled": True, "users": ["user:other"], "fields": FIELDS})
+    (host.root / "state.json").touch(0o000)  # like root's file, for another user
+    assert "run this as root" in host.status().stderr
     assert host.ssoctl("deliver", "check", "--file", "-", stdin=host.plan.read_text()).returncode == 0
     for template, message in {
         "@sso(other/db/password)": "ssoctl application users other --add certificate:web1",

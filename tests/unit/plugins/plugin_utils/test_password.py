@@ -121,6 +121,15 @@ def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, c
         assert verdict["errors"] == [] and verdict["warnings"][0].endswith("web3, alice")
 
 
+def test_every_certificate_may_be_a_hosts_if_the_ca_belongs_to_another_user(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(_directory: str) -> t.NoReturn:
+        raise PermissionError
+
+    monkeypatch.setattr(_password, "read_issued", refuse)  # root could read any directory
+    readers = _password.find_readers(groups={"all": []}, readers=["certificate:alice"], pki_dir=str(tmp_path), program_dir=str(tmp_path))
+    assert readers == {"hosts": [], "absent": ["alice"], "programs": []}
+
+
 def test_only_a_refusal_stops_a_change_before_the_target() -> None:
     results = [
         {"_sso_password_host": "fits", "rc": 0},

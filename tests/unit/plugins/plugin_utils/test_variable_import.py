@@ -23,6 +23,7 @@ def test_variables_are_taken_by_prefix_and_by_name_from_the_hosts_that_have_them
     ("value", "text", "ending"),
     [
         ("470", "470", "field='x')"),
+        ("a\0b", "a\0b", "field='x')"),
         (470, "470", "from_json"),
         (None, "null", "from_json"),
         ({"b": [True, 1.0], "a": "ü"}, '{"b": [true, 1.0], "a": "ü"}', "from_json"),
