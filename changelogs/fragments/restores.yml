@@ -9,8 +9,9 @@ breaking_changes:
   - ssoctl - ``database repair`` without ``--newer-rows`` no longer makes programs go back to older values while a local copy has newer ones.
     Neither does a promotion. Add ``--newer-rows keep`` for that. The route has no default for ``newer_rows`` either.
   - ssod - while a local copy has a newer row, these are refused with ``row-not-trusted`` until ``--newer-rows restore`` or ``discard``, because
-    they would hide it - a merge, a new date, ``generate``, each step of a pending value, ``destroy``, deleting the application without its data, and
-    creating an application with that name. So are a rollback and an undelete until any decision, and reading a lost grant.
+    they would hide it - a merge, a new date, ``generate``, ``if_version`` of the older row, each step of a pending value, ``destroy``, deleting
+    the application without its data, and creating an application with that name. So are a rollback and an undelete until any decision, and
+    reading a lost grant.
   - ssoctl - ``database repair --newer-rows restore`` ends with 1 if it has left a row out.
   - ssod - an application that only the local copies have can be read, but not changed or listed, until you decide.
   - clients - ``ssod.client``, ``ssoctl``, the lookups and the deliveries refuse a configuration that is older than one that they have got,

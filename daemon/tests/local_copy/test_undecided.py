@@ -11,6 +11,8 @@ from simulation import ADMIN, Host
 
 from ssod.applications.config_routes import encode_config_answer
 from ssod.core.generation import GenerationRule
+from ssod.core.newest import MAX_NAMED_LOSSES, Decisions
+from ssod.core.rights import RowId
 from ssod.db.records import UnitCredential
 from ssod.errors import ConfigNotFound, RowNotTrusted
 from ssod.schemas.applications import Field
@@ -186,5 +188,69 @@ def test_lost_field_does_not_unmask_the_values_of_an_earlier_field_with_its_name
         assert "the field password stays masked" in (await restore(site))[0]
         assert (await m1.configs.get(OWNER, "store", "db", reveal=False)).properties == {"host": "h"}
         assert await restore(site) == []
+
+    on_site(scenario)
+
+
+def test_configuration_that_was_read_before_the_database_lost_it_is_still_served(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        snapshot = site.snapshot()
+        await write(site["m1"], "db", {"password": "new"})
+        assert [await password(host) for host in site.running.values()] == ["new"] * 3
+        await site.catch_up()
+        site.replace_database(snapshot)
+        for _ in range(2):
+            await site.catch_up()
+            assert [await password(host) for host in site.running.values()] == ["new"] * 3
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("name", ["m2", "s1"])
+def test_server_that_lacks_a_lost_row_builds_only_on_the_other_rows(on_site: OnSite, name: str) -> None:
+    async def scenario(site: Site) -> None:
+        await write(site["m1"], "other", {"password": "old"})
+        await site.catch_up()
+        site.stop(name)
+        m1 = await lose_changes(site)
+        late = await site.start(name)
+        await site.catch_up()
+        for options in ({"merge": True}, {"if_version": 1}):
+            with pytest.raises(RowNotTrusted):
+                await write(late, "db", {"password": "old", "host": "h"}, **options)
+            await write(late, "other", {"password": "old"}, **options)
+        with pytest.raises(RowNotTrusted):
+            await write(late, "made", {"host": "h"}, if_version=0)
+        answers = [await late.configs.get(USER, "store", each, reveal=True) for each in ("db", "other")]
+        assert [each.cached_at is not None for each in answers] == [True, False]
+        await write(m1, "db", {"password": "new", "host": "h"}, if_version=2)
+        await restore(site)
+        assert await password(late) == "new"
+
+    on_site(scenario)
+
+
+def test_ledger_names_only_some_of_many_lost_configurations() -> None:
+    rows = [RowId("config", ("store", f"c{number}")) for number in range(2 * MAX_NAMED_LOSSES)]
+    losses = Decisions(1, 0, {}).describe_losses(dict.fromkeys(rows, 5))
+    assert len(losses) == MAX_NAMED_LOSSES + 2
+    assert {Decisions(1, 0, losses).find_unknown_loss(each) for each in rows} == {5}
+
+
+def test_standby_that_returns_as_a_plain_server_keeps_all_until_the_database_has_it(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        snapshot = site.snapshot()
+        await write(site["m1"], "db", {"password": "new"})
+        await site.catch_up()
+        for name in ("m1", "m2"):
+            site.stop(name)
+        site.copy_path("m1").unlink()
+        site.replace_database(snapshot)
+        await site.start("m1")
+        plain = await site.start("m2", as_plain_server=True)
+        await site.catch_up()
+        assert await restore(site) == ["configuration store/db"]
+        await site.catch_up()
+        assert (await password(site["m1"]), plain.copy.counts.configs, plain.copy.problem()) == ("new", 0, None)
 
     on_site(scenario)

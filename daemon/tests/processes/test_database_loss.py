@@ -61,7 +61,9 @@ def check_degraded_service(server: Server, ciphertext: str) -> None:
     # Existing programs read the same copy.
     secret = server.ok("GET", "/v1/secret/data/app/read")
     assert secret["data"]["data"] == {"host": "read", "password": "p"}
-    assert secret["warnings"] == [f"the SSO database cannot be reached; this was current at {found['cached_at']}"]
+    assert secret["warnings"] == [
+        f"the SSO database cannot be reached, or has lost changes; this was current at {found['cached_at']}"
+    ]
     status = wait_for(lambda: wait_until_unreachable(server), "the status says that the database cannot be reached")
     assert status["environment"] is None
     assert status["servers"] is None

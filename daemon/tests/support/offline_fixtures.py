@@ -41,6 +41,7 @@ class Site(Timeline):
             self._changes += announced.changes
 
         host.database.subscribe_to_commits(on_commit)
+        host.feed.subscribe(host.rights_monitor)
         host.database.lost = self.is_database_lost or host.node.state.server in self._cut_off
         if not host.database.lost:
             host.feed.mark_connected()
@@ -59,6 +60,7 @@ class Site(Timeline):
             await host.policy.reload()
         while await host.copy_follower.step():
             pass
+        await host.rights_monitor.read_announced(0)
         await drain()
 
     async def catch_up(self, seconds: float = 1) -> None:
@@ -68,9 +70,9 @@ class Site(Timeline):
         for host in [*self.running.values()] * 2:
             await self.poll(host)
 
-    async def start(self, name: str) -> Host:
+    async def start(self, name: str, *, as_plain_server: bool = False) -> Host:
         self.stop(name)
-        host = self.world.host(name)
+        host = Host(self.world, name, None, standby=False, cache_max_age=0) if as_plain_server else self.world.host(name)
         self.world.network.disconnected.discard(name)
         self._connect(host)
         await host.ha.keyring_store.load()

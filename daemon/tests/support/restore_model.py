@@ -192,7 +192,7 @@ class Model:
         is_blocked = is_blocked or any(
             f"x{each.content[0]}" in lost_removals for key in builds_on if (each := oracle.branch.live(key)) and each.content
         )
-        if name == "s1":  # the master tells it of the losses
+        if name != "m1":  # the master tells it of the losses
             newer |= {
                 state: each
                 for key in builds_on

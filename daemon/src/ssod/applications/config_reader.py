@@ -88,7 +88,9 @@ class _CachedConfig(NamedTuple):
 
 @dataclass(frozen=True, slots=True, repr=False)
 class _ReadConfig:
-    """If this request has read the database itself, `plaintexts` has the values that were decrypted for that."""
+    """With `cached_at`, another server may have a newer value. If this request has read the database itself, `plaintexts` has the
+    values that were decrypted for that.
+    """
 
     cached: _CachedConfig
     cached_at: datetime | None
@@ -187,7 +189,7 @@ class ConfigReader(ServiceBase):
         try:
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
         except ConfigNotFound as error:
-            error.is_provisional = self._may_be_outdated(application, None)
+            error.is_provisional = self._may_be_outdated(row, None)
             raise
         if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
             self._cache.invalidate(Change("config", application.name, name))
@@ -200,14 +202,15 @@ class ConfigReader(ServiceBase):
             envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}
         if envelopes is not cached.record.envelopes:
             cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
+        if cached_at is None and self._node.rights.has_heard_of_losses and self._may_be_outdated(row, cached):
+            cached_at = self._node.utc_now()  # readers of all releases then ask another server
         return _ReadConfig(cached, cached_at, plaintexts)
 
-    def _may_be_outdated(self, application: Application, cached: _CachedConfig | None) -> bool:
+    def _may_be_outdated(self, row: RowId, cached: _CachedConfig | None) -> bool:
         """Whether another server may serve a newer value, which the database has lost."""
-        if not (rank := self._node.rights.find_unknown_loss(application.name)):
-            return False
-        is_older = cached is None or (cached.lost_at is None and cached.state is not None and cached.state.stamp < rank)
-        return is_older and rank >= self._node.rights.decisions.generation
+        decisions, state = self._node.rights.decisions, cached and cached.state
+        rank = decisions.find_unknown_loss(row, [state] if cached and state and cached.lost_at else [])
+        return rank >= decisions.generation and (cached is None or (state is not None and state.stamp < rank))
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
@@ -231,7 +234,7 @@ class ConfigReader(ServiceBase):
         sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
         if sealed is None or sealed.application is not application:
             return None
-        if self._node.rights.has_heard_of_losses and self._may_be_outdated(application, cached):
+        if self._node.rights.has_heard_of_losses and self._may_be_outdated(RowId("config", (application.name, name)), cached):
             return None
         keyring = self._node.keyring_for_decryption()
         if sealed.keyring is not keyring:
@@ -260,7 +263,7 @@ class ConfigReader(ServiceBase):
         read = await self._read_through_cache(application, name)
         cached = read.cached
         etag = _config_etag(application, cached.record, reveal=reveal)
-        is_provisional = read.cached_at is not None or self._may_be_outdated(application, cached)
+        is_provisional = read.cached_at is not None
         if etag in client_etags:
             return ConfigResponse(etag, None, is_provisional)
         config = self._audit_and_decrypt(permit, application, read, reveal=reveal)

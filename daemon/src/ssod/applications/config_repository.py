@@ -143,7 +143,8 @@ class ConfigRepository(Repository):
 
         def open_config(stored: StoredEntry | None, lost: RowState | None) -> OpenedConfig | None:
             if lost is not None and lost.row is not None and signer.is_served(lost):
-                return OpenedConfig(config_from_row(lost.row.columns, {})._replace(rejected="outdated"), {}, has_newer=True)
+                record = config_from_row(lost.row.columns, {})._replace(rejected="outdated")
+                return OpenedConfig(record, {}, is_lost=True, has_newer=True)
             if stored is None:
                 return None
             plaintexts = signer.decrypt_values(CONFIGS, *stored)
@@ -173,8 +174,9 @@ class ConfigRepository(Repository):
             deleted = delete_entries(
                 connection, "config", read_live_application(connection, application), {name: version or None}, author
             )
-            if not deleted and connection.signer.state.find_unknown_loss(application) >= connection.signer.decisions.generation:
-                raise newer_row_error(RowId(CONFIGS.name, (application, name)))
+            signer, row = connection.signer, RowId(CONFIGS.name, (application, name))
+            if not deleted and signer.find_unknown_loss(connection, CONFIGS, row) >= signer.decisions.generation:
+                raise newer_row_error(row)
         if not deleted:
             raise config_not_found_error(application, name)
         return deleted[name]

@@ -160,7 +160,8 @@ class ConfigWriter(ServiceBase):
             raise config_not_found_error(application, name)
         if stored is None:
             return None, {}
-        if stored.has_newer and options.builds_on_stored:
+        has_read_older = options.if_version is not None and stored.record.rejected == "outdated" and not stored.is_lost
+        if stored.has_newer and (options.builds_on_stored or has_read_older):
             raise newer_row_error(RowId("config", (application, name)))
         if stored.record.rejected is not None and options.builds_on_stored:
             raise rejected_row_error(RowId("config", (application, name)), stored.record.rejected)

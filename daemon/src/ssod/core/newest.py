@@ -18,6 +18,8 @@ NewerRowsChoice = Literal["keep", "restore", "discard"]
 # Release 0.3.0 counted its repairs. Every such count is below this, and every time is above it.
 FIRST_GENERATION = 1 << 32
 LOSS_PREFIX = "lost/"
+# The ledger names this many lost configurations. A further one stands for all configurations of its application.
+MAX_NAMED_LOSSES = 200
 
 HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
 
@@ -111,7 +113,26 @@ class Decisions(NamedTuple):
 
     def find_loss(self, application: str) -> int:
         """The rank of the newest configuration of this application that only copies have, or 0. `restore` and `discard` end it."""
-        loss = self.withdrawals.get(loss_key(application), NEVER_WITHDRAWN)
+        return self._rank_of_loss(loss_key(application))
+
+    def find_unknown_loss(self, row: RowId, own: Iterable[RowState] = ()) -> int:
+        """The rank of a state of this configuration that only another copy may have, or 0. `own` are this copy's lost states."""
+        rank = max(self._rank_of_loss(loss_key(row.key[0], name)) for name in (row.key[1], ""))
+        return rank if all(each.rank < rank for each in own) else 0
+
+    def describe_losses(self, ranks: Mapping[RowId, int]) -> dict[str, Withdrawal]:
+        """What the ledger must say about these lost configurations."""
+        named = {key for key in self.withdrawals if key.startswith(LOSS_PREFIX) and self._rank_of_loss(key)}
+        losses: dict[str, Withdrawal] = {}
+        for row, rank in ranks.items():
+            if len(named) < MAX_NAMED_LOSSES:
+                named.add(loss_key(*row.key))
+            for key in (loss_key(row.key[0]), loss_key(*row.key) if loss_key(*row.key) in named else loss_key(row.key[0], "")):
+                losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(rank, True))
+        return losses
+
+    def _rank_of_loss(self, key: str) -> int:
+        loss = self.withdrawals.get(key, NEVER_WITHDRAWN)
         return loss.at if loss.is_active and loss.at >= self.withdrawals.get(loss_key(""), NEVER_WITHDRAWN).at else 0
 
     def has_destroyed(self, row: RowId, state: RowState) -> bool:
@@ -120,8 +141,9 @@ class Decisions(NamedTuple):
         return self.has_withdrawn(destruction_key(row, state.identity or 0, state.updated_at, len(state.fields)), state.rank)
 
 
-def loss_key(application: str) -> str:
-    return LOSS_PREFIX + application
+def loss_key(*names: str) -> str:
+    """Of an application, or of one of its configurations."""
+    return LOSS_PREFIX + "/".join(names)
 
 
 def end_losses(generation: int) -> dict[str, Withdrawal]:

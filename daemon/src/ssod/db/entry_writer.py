@@ -123,10 +123,13 @@ def write_entries(
     if not connection.signer.is_copying:
         _require_fit(kind, writes, live)
     newer = _recall(connection, kind, basis)
-    for each in writes:
-        if each.options.builds_on_stored and (each.application, each.name) in newer:
-            raise newer_row_error(RowId(kind, (each.application, each.name)))
     served = {key: each for key, each in newer.items() if kind == "config" and connection.signer.is_served(each)}
+    for each in writes:
+        if (lost := newer.get(key := (each.application, each.name))) is not None:
+            # Whoever names a version has read it, and probably sends some of its values back.
+            has_read_older = kind == "config" and each.options.if_version is not None and key not in served
+            if each.options.builds_on_stored or (has_read_older and lost.stamp >= connection.signer.decisions.generation):
+                raise newer_row_error(RowId(kind, key))
     _require_expected_versions(connection, kind, writes, live, basis, served)
     for each in writes:
         if each.options.generate and (key := (each.application, each.name)) not in basis.entries:

@@ -177,7 +177,7 @@ class HistoryRepository(Repository):
         if entry.kind != "config" or not signer.may_have_newer([application.name]):
             return
         known = signer.lost_rows.find(None, ENTRY_TABLES[entry.kind], {row: 0}).get(row, Known())
-        generation, unknown = signer.decisions.generation, signer.state.find_unknown_loss(application.name)
+        generation, unknown = signer.decisions.generation, signer.decisions.find_unknown_loss(row, known.lost)
         served = choose(known, generation, application.identity)
         is_kept = bool(unknown) or any(each.row is not None and each.identity == application.identity for each in known.lost)
         if (served is not None and served is not known.mirror) or unknown >= generation or (even_if_decided and is_kept):

@@ -89,7 +89,7 @@ class LocalCopy:
         self._warn = warn
         self._database = _CopyDatabase(self.file, self.backlog.request_check)
         self._database.use_rights(node.rights)
-        self._is_broken = False
+        self._must_replace_file = False
         self.lost_rows = LiveLostRows(self, self.backlog.request_check)
         node.rights.use_lost_rows(self.lost_rows)
 
@@ -108,6 +108,12 @@ class LocalCopy:
     @property
     def may_have_lost_rows(self) -> bool:
         return self.header is not None and (self.counts.lost > 0 or not self.backlog.is_compared)
+
+    @property
+    def has_more_than_needed(self) -> bool:
+        """A former standby keeps all configurations until a comparison has shown that the database has them."""
+        is_former_standby = self.header is not None and self.header.has_all_configs and not self._node.settings.may_become_master
+        return is_former_standby and not (self.lost_rows.is_likely or self.backlog.scopes or self.backlog.announced)
 
     @property
     def is_database_lost(self) -> bool:
@@ -130,8 +136,7 @@ class LocalCopy:
                     self._warn(f"the local copy gets old, because {problem}")
                 self.disk_problem = problem
             else:
-                self._is_broken = True
-                self._give_up(f"it is damaged ({cause if isinstance(cause, sqlite3.Error) else type(cause).__name__})")
+                self.start_anew(f"it is damaged ({cause if isinstance(cause, sqlite3.Error) else type(cause).__name__})")
             raise CopyFailed from None
         if is_changed:
             self.backlog.request_check()
@@ -141,6 +146,11 @@ class LocalCopy:
         """Call this regularly, so that the status does not promise a start from a file that was deleted or cut off."""
         if self.header is not None and await self.run(self.file.read_header) is None:
             self._give_up("it was deleted")
+
+    def start_anew(self, reason: str) -> None:
+        """The next update replaces the file."""
+        self._must_replace_file = True
+        self._give_up(reason)
 
     def _give_up(self, reason: str) -> None:
         self._warn(f"the local copy {self.file.path} will be made anew from the database, because {reason}")
@@ -162,15 +172,13 @@ class LocalCopy:
         header = await self.run(self.file.read_header)
         if header is None or (header.format, header.environment, header.server) != (COPY_FORMAT, environment, server):
             return False
-        counts = await self.run(self.file.count)
-        if self._node.settings.may_become_master or not header.has_all_configs or counts.newer:  # a former standby needs less
-            self.header, self.counts = header, counts
+        self.header, self.counts = header, await self.run(self.file.count)
         return True
 
     async def create(self) -> bool:
         """Returns whether the file is new."""
         node = self._node
-        if not self._is_broken:
+        if not self._must_replace_file:
             await self._open_existing()  # the ledger may be back by now
         if self.header is None:
             header = Header(
@@ -181,7 +189,7 @@ class LocalCopy:
                 repairs=node.ledger.repairs,
             )
             await self.run(self.file.create, header)
-            self.header, self._is_broken = header, False
+            self.header, self._must_replace_file = header, False
             return True
         return False
 

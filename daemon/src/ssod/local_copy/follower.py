@@ -9,9 +9,10 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, Known, RowState, find_newer, loss_key, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, find_newer, parse_destruction_key
 from ssod.core.pending import PENDING_SUFFIX
-from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawal
+from ssod.core.rights import RowId
+from ssod.db.changes import Change
 from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import SignedTable
@@ -110,6 +111,10 @@ class CopyFollower(ServiceBase):
             self._known.clear()
             return False
         is_new = False
+        if can_read and copy.has_more_than_needed:
+            copy.start_anew("this server is no longer a standby")
+            with self._backlog.ignoring_changes():  # the next read of each cached configuration puts it into the new copy
+                self._feed.invalidate([Change("config")])
         if copy.header is None:
             is_new = await copy.create()
             self._known.clear()
@@ -254,15 +259,14 @@ class CopyFollower(ServiceBase):
             await copy.recount()
 
     def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
-        """A plain server has only some configurations. So the ledger tells it which applications have lost one."""
-        losses: dict[str, Withdrawal] = {}
+        """Another server lacks these rows if it was off, or is a plain server. So the ledger names them."""
+        ranks = {}
         for row, entry in entries.items() if table is tables.CONFIGS else ():
             newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
             if newer is not None and newer.row is not None and newer.is_lost:
-                key = loss_key(row.key[0])
-                losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(newer.rank, True))
-        if losses:
-            self._node.rights.withdraw(self._node.environment_id, losses)
+                ranks[row] = newer.rank
+        if ranks:
+            self._node.rights.withdraw(self._node.environment_id, decisions.describe_losses(ranks))
 
     async def _compare(self, scope: Scope) -> AsyncIterator[None]:
         """Yields after each page. The two databases sort differently, so each one lists its own keys."""

@@ -49,10 +49,6 @@ class LiveLostRows(LostRows):
     def is_likely(self) -> bool:
         return self._copy.may_have_lost_rows or bool(self._unnoticed)
 
-    @property
-    def has_all_configs(self) -> bool:
-        return self._copy.header is not None and self._copy.header.has_all_configs
-
     def remember(self, row: RowId, state: RowState) -> None:
         if state.row is None or not self._copy.is_usable or sum(map(len, state.row.values.values())) > MAX_RECENT_BYTES:
             return

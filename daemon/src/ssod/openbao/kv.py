@@ -170,5 +170,6 @@ def _kv_secret_answer(request: Request, body: bytes) -> schemas.Answer[schemas.K
     answer = openbao_answer(request, secret)
     answer.lease_duration = OPENBAO_AGENT_REFRESH_SECONDS
     if config.cached_at:
-        answer.warnings = [f"the SSO database cannot be reached; this was current at {config.cached_at}", *(answer.warnings or ())]
+        warning = f"the SSO database cannot be reached, or has lost changes; this was current at {config.cached_at}"
+        answer.warnings = [warning, *(answer.warnings or ())]
     return answer

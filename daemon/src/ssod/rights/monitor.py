@@ -157,6 +157,9 @@ class RightsMonitor(ServiceBase):
 
     async def follow_changes(self) -> None:
         await self._announced.wait()
+        await self.read_announced(FOLLOW_PAUSE_SECONDS)
+
+    async def read_announced(self, pause: float) -> None:
         self._announced.clear()
         changes, self._changes = self._changes, set()
         for kind in ("config", "mapping"):
@@ -167,4 +170,4 @@ class RightsMonitor(ServiceBase):
             while batch := list(itertools.islice(remaining, ROWS_PER_CHECK)):
                 with suppress(DatabaseUnavailable):  # DatabasePoller reports this
                     await self._executor(self._repository.follow_changes, SIGNED_TABLES[kind], batch)
-                await asyncio.sleep(FOLLOW_PAUSE_SECONDS)  # limits the load on the database while many rows change
+                await asyncio.sleep(pause)  # limits the load on the database while many rows change

@@ -92,7 +92,7 @@ class RightsRepository(Repository):
         return InspectedPage(checked, failed, rows[-1][0] if len(rows) == limit else None)
 
     def follow_changes(self, table: SignedTable, keys: Collection[Key]) -> None:
-        """Learn the newest signatures of rows whose change was announced. A missing row was deleted."""
+        """Learn the newest signatures of rows whose change was announced. A missing row was deleted, unless it is lost."""
         state = self._database.rights
         read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.name, key) for key in keys)}
         with index_scan_transaction(self._database) as connection:
@@ -101,9 +101,10 @@ class RightsRepository(Repository):
                 del missing[row_id := table.row_id(row._mapping)]
                 if (signature := signer.inspect(table, row._mapping).signature) is not None:
                     state.remember(row_id, signature, read_at, only_if_seen=True)
-        for row_id, seen in missing.items():
-            if seen is not None and seen.content:
-                state.remember(row_id, Signature(seen.signed_at + 1, b""), read_at, only_if_seen=True)
+            gone = {row: seen for row, seen in missing.items() if seen is not None and seen.content}
+            lost = signer.lost_rows.find(connection, table, dict.fromkeys(gone, 0)) if gone else {}
+        for row_id in gone.keys() - lost.keys():
+            state.remember(row_id, Signature(gone[row_id].signed_at + 1, b""), read_at, only_if_seen=True)
 
     def adopt(self, table: SignedTable, rows: Sequence[InspectedRow]) -> list[InspectedRow]:
         """Sign rows as they were read, and return them. If somebody has changed one since, it gets no valid signature. Leaves out

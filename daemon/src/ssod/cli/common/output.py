@@ -108,7 +108,7 @@ def warn(line: str) -> None:
 
 def warn_if_cached(cached_at: str | None) -> None:
     if cached_at:
-        warn(f"the SSO database cannot be reached; this was read at {cached_at} and may have changed since")
+        warn(f"the SSO database cannot be reached, or has lost changes; this was read at {cached_at} and may have changed since")
 
 
 def print_error(error: CliError) -> None:

@@ -134,10 +134,14 @@ class RowSigner:
         found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
         newer = {row: state for row, known in found.items() if (state := self._find_newer(table, row, known)) is not None}
         for row in stamps.keys() - newer.keys() if table.name == "config" else ():
-            if (rank := self.state.find_unknown_loss(row.key[0])) > stamps[row]:  # another server may have a newer one
+            if (rank := self.decisions.find_unknown_loss(row, found.get(row, Known()).lost)) > stamps[row]:
                 newer[row] = RowState(rank, 0, None, Record(), None)
         self._newer |= newer
         return newer
+
+    def find_unknown_loss(self, connection: "SigningConnection | None", table: SignedTable, row: RowId) -> int:
+        """See `Decisions.find_unknown_loss`."""
+        return self.decisions.find_unknown_loss(row, self.lost_rows.find(connection, table, {row: 0}).get(row, Known()).lost)
 
     def _find_newer(self, table: SignedTable, row: RowId, known: Known) -> RowState | None:
         identity = known.owner if table.values is not None else find_name_holder(row, known, self.decisions)

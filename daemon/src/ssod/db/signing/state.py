@@ -84,10 +84,6 @@ class LostRows:
         """False if the copy is current, and has no lost row."""
         return False
 
-    @property
-    def has_all_configs(self) -> bool:
-        return False
-
     def find(
         self,
         connection: "SigningConnection | None",
@@ -162,10 +158,6 @@ class RightsState:
     @property
     def decisions(self) -> Decisions:
         return Decisions(*self._generations, self.withdrawals)
-
-    def find_unknown_loss(self, application: str) -> int:
-        """Like `Decisions.find_loss`, but 0 if this server's own copy tells which configurations are lost."""
-        return 0 if self.lost_rows.has_all_configs else self.decisions.find_loss(application)
 
     def set_generation(self, generation: int, discarded_before: int) -> None:
         self._generations = max(generation, FIRST_GENERATION), discarded_before
