@@ -77,22 +77,40 @@ def stack() -> Iterator[ExitStack]:
         yield stack
 
 
-@pytest.mark.parametrize("reader", [blocking_client, asynchronous_client, ssoctl, deliveries])
-@pytest.mark.parametrize("case", CASES)
-def test_reader_follows_the_rule(case: str, reader: Callable[[Path, ExitStack], Reader], tmp_path: Path, stack: ExitStack) -> None:
-    authority, answers = Authority(), list[dict[str, Any]]()
+def start_servers(tmp_path: Path, stack: ExitStack, answers: list[dict[str, Any]], count: int) -> Path:
+    """Returns the path of their client.toml."""
+    authority = Authority()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*authority.issue(tmp_path, "m1"))
-    ports = [serve_answers(stack, context, answers, number) for number in range(len(CASES[case][0]["servers"]))]
+    ports = [serve_answers(stack, context, answers, number) for number in range(count)]
     certificate, key = authority.issue(tmp_path, "web1", ssod=False)
     servers = "".join(f'[[servers]]\nname = "m1"\naddress = "127.0.0.1:{port}"\n' for port in ports)
     (tmp_path / "client.toml").write_text(
         f'certificate = "{certificate}"\nkey = "{key}"\nca = "{authority.write(tmp_path / "ca.pem")}"\n{servers}'
     )
-    read = reader(tmp_path / "client.toml", stack)
+    return tmp_path / "client.toml"
+
+
+@pytest.mark.parametrize("reader", [blocking_client, asynchronous_client, ssoctl, deliveries])
+@pytest.mark.parametrize("case", CASES)
+def test_reader_follows_the_rule(case: str, reader: Callable[[Path, ExitStack], Reader], tmp_path: Path, stack: ExitStack) -> None:
+    answers = list[dict[str, Any]]()
+    read = reader(start_servers(tmp_path, stack, answers, len(CASES[case][0]["servers"])), stack)
     for step in CASES[case]:
         answers[:] = step["servers"]
         assert read() == step["gets"]
+
+
+@pytest.mark.parametrize("first", [{"value": "1", "rank": [1, 1], "offline": True}, {"status": 404, "problem": "config-not-found"}])
+def test_delivery_reads_again_until_its_answer_is_final(first: dict[str, Any], tmp_path: Path, stack: ExitStack) -> None:
+    answers, events = [first], list[Readings | Outage | Contact]()
+    client = stack.enter_context(RemoteClient(read_client_config(start_servers(tmp_path, stack, answers, 1))))
+    follower = Follower(client, "app", ["db"], events.append)
+    follower.read(["db"])
+    answers[0] = {"value": "2", "rank": [2, 2]}
+    for _ in range(2):
+        follower.read([])  # as after a long poll without a change
+    assert len(events) == 2
 
 
 def test_search_has_a_time_limit_waits_for_no_change_and_is_not_repeated_at_once() -> None:

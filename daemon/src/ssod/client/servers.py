@@ -138,7 +138,8 @@ class Failover:
         elif response.status == 409 and self._path:  # another server may have the value that the database has lost
             error = problem_in(response.status, response.body)
             is_provisional = is_provisional or (isinstance(error, Problem) and error.problem == "row-not-trusted")
-        is_outdated = position is not None and is_older(position, seen, is_cached=is_cached)
+        is_doubtful = is_cached or any(each.response.status == 409 for each in self._answers)
+        is_outdated = position is not None and is_older(position, seen, is_cached=is_doubtful)
         return _Answer(self.address, response, position, is_provisional and self.request.repeatable, is_outdated)
 
     def _accept(self, answer: _Answer) -> Response:

@@ -107,9 +107,12 @@ class Follower:
         for name in (ConfigName(self._application, each) for each in sorted({*names, *self._outdated})):
             self._outdated.discard(name.name)
             try:
-                readings[name] = self._client.get_config(*name)
+                readings[name] = config = self._client.get_config(*name)
+                if config.cached_at:
+                    self._outdated.add(name.name)
             except ConfigNotFound:
                 readings[name] = name.describe_absence()
+                self._outdated.add(name.name)
             except Outdated as error:
                 readings[name] = describe_error(error)
                 self._outdated.add(name.name)
