@@ -12,7 +12,7 @@ import pytest
 
 from ssod.deliveries import old_files
 from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.files import Permissions, PresentFile
+from ssod.deliveries.files import Permissions, PresentFile, resolve_permissions
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.writer import FileWriter
 
@@ -126,6 +126,18 @@ def test_acl_outlasts_a_change_and_a_stricter_mode_limits_it(tmp_path: Path) -> 
         inode = file.stat().st_ino
         assert (write(file, file.read_bytes(), mode), file.stat().st_ino) == (False, inode)
         assert os.getxattr(file, "system.posix_acl_access") == expected
+
+
+def test_only_a_new_file_gets_the_default_acl_of_its_directory(tmp_path: Path) -> None:
+    write(tmp_path / "present", b"old", "0640")
+    os.setxattr(tmp_path, "system.posix_acl_default", acl(group=4, mask=4))
+    for name in ("present", "new"):
+        write(tmp_path / name, b"new", "0640")
+    assert ["system.posix_acl_access" in os.listxattr(tmp_path / name) for name in ("present", "new")] == [False, True]
+
+
+def test_host_need_not_know_an_owner_and_a_group_that_are_numbers() -> None:
+    assert resolve_permissions(Delivery("name", (), "/file", owner="54321", group="54322", mode="0600")) == (54321, 54322, 0o600)
 
 
 @pytest.mark.slow

@@ -115,6 +115,11 @@ def test_check_names_a_missing_right_a_missing_field_and_a_wrong_placeholder(ser
         host.write_plan(template)
         refused = host.ssoctl("deliver", "check", "--file", host.plan)
         assert refused.returncode == 1 and message in refused.stderr
+    (tmp_path / "link").symlink_to(host.root)
+    host.write_plan("@sso(app/db/password)")
+    plan = json.loads(host.plan.read_text())
+    plan["deliveries"].append(plan["deliveries"][0] | {"name": "twin", "dest": f"{tmp_path}/link/app.conf"})
+    assert "twin: a link makes it the same file" in host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan)).stderr
 
 
 def test_file_follows_changes_through_faults(servers: list[Server], tmp_path: Path) -> None:

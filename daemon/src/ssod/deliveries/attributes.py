@@ -14,7 +14,8 @@ _ACL_HEADER_BYTES, _ACL_ENTRY, _OWNING_GROUP = 4, struct.Struct("<HHI"), 0x04
 
 
 def read_attributes(descriptor: int) -> Attributes:
-    found = {}
+    """An empty ACL means that the file has none."""
+    found = {_ACL: b""}
     for name in (_LABEL, _ACL):
         try:
             found[name] = os.getxattr(descriptor, name)
@@ -39,12 +40,14 @@ def write_attributes(descriptor: int, mode: int, attributes: Attributes) -> None
         except PermissionError:
             if os.path.exists("/sys/fs/selinux/enforce"):  # without SELinux, a label means nothing, and needs CAP_SYS_ADMIN
                 raise
-    if _ACL in attributes:
+    if attributes.get(_ACL):
         os.setxattr(descriptor, _ACL, attributes[_ACL])
-    own = read_attributes(descriptor)  # it may have the default ACL of its directory
+    elif _ACL in attributes and read_attributes(descriptor)[_ACL]:  # the default ACL of its directory would add readers
+        os.removexattr(descriptor, _ACL)
+    own = read_attributes(descriptor)
     if read_mode(os.fstat(descriptor).st_mode, own) == mode:
         return
-    if _ACL in own:
+    if own[_ACL]:
         header, entries = own[_ACL][:_ACL_HEADER_BYTES], _ACL_ENTRY.iter_unpack(own[_ACL][_ACL_HEADER_BYTES:])
         changed = (_ACL_ENTRY.pack(tag, mode >> 3 & 0o7 if tag == _OWNING_GROUP else allowed, who) for tag, allowed, who in entries)
         os.setxattr(descriptor, _ACL, header + b"".join(changed))

@@ -3,6 +3,7 @@
 It reads only the values of deliveries that are new, and pending values.
 """
 
+import os
 import shutil
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
@@ -38,7 +39,12 @@ def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> 
     """A place that cannot work is an error for a new delivery, and a warning for one that is `installed`."""
     errors, warnings, templates = list[str](), list[str](), {}
     restarted = {each.action.unit for each in plan.deliveries if each.action and each.action.verb == "restart"}
+    names_by_file: dict[str, str] = {}
     for delivery in plan.deliveries:
+        if delivery.dest:
+            directory, file = os.path.split(delivery.dest)
+            if (other := names_by_file.setdefault(f"{os.path.realpath(directory)}/{file}", delivery.name)) != delivery.name:
+                errors.append(f"{delivery.name}: a link makes it the same file as {other}. Next: remove one of them")
         try:
             templates[delivery.name] = delivery.parse_template()
             _check_host(delivery, restarted)

@@ -40,6 +40,8 @@ class PresentFile(NamedTuple):
 
 def resolve_permissions(delivery: Delivery) -> Permissions:
     """Without a group, the file gets the primary group of its owner. Raises DeliveryError."""
+    if delivery.owner.isdecimal() and (delivery.group or "").isdecimal():  # the host need not know the user of a container
+        return Permissions(int(delivery.owner), int(delivery.group or ""), int(delivery.mode, 8))
     try:
         user = pwd.getpwuid(int(delivery.owner)) if delivery.owner.isdecimal() else pwd.getpwnam(delivery.owner)
     except KeyError:
