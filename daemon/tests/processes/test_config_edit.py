@@ -14,6 +14,8 @@ from servers import Fleet, Server
 from ssoctl_app import App, create_app
 from waiting import wait_for
 
+from ssod.cli.data import editor
+
 # Each start records the file, and runs the next line of the shell, in which $1 is the file.
 EDITOR = """number=$(ls "$NOTES" | wc -l); cp "$1" "$NOTES/$number"; echo "$1 $(stat -c %a "$1" "${1%/*}")" >"$NOTES/../place"
 eval "$(sed -n "$((number + 1))p" "$NOTES/../rounds")"
@@ -58,6 +60,15 @@ def put_meanwhile(app: App, tmp_path: Path, values: dict[str, str]) -> str:
 def test_numbers_and_truth_values_stay_text(app: App, edit: Edit) -> None:
     edit("printf 'host: yes\\npassword: 012345' >\"$1\"", name="new")
     assert app.values("new") == {"host": "yes", "password": "012345"}
+
+
+def test_editor_that_does_not_wait_gets_a_hint(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
+    monkeypatch.setenv("EDITOR", "true")
+    monkeypatch.setattr(editor, "MIN_EDIT_SECONDS", float("inf"))
+    editor.Editor(tmp_path / "file").edit(b"text")
+    assert "code --wait" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

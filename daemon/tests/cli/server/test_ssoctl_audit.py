@@ -265,6 +265,11 @@ def test_show_refuses_an_invalid_time(ssoctl: Ssoctl, log: Log) -> None:
     assert ssoctl("audit", "show", log.file, "--since", "yesterday").code == 2
 
 
+@pytest.mark.parametrize("principal", ["job", "cert:job", "certificate:*", "group:root"])
+def test_summary_refuses_a_name_that_no_caller_has(ssoctl: Ssoctl, log: Log, principal: str) -> None:
+    assert ssoctl("audit", "summary", principal, "--config", log.config).code == 2
+
+
 def test_summary_counts_the_acts_of_one_caller_and_names_the_missing_periods(ssoctl: Ssoctl, log: Log) -> None:
     def summarize() -> list[str]:
         return ssoctl("audit", "summary", "certificate:JOB", "--config", log.config).out.splitlines()

@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -13,6 +14,7 @@ from ssod.cli.common.output import warn
 from ssod.system.scratch import scratch_directory
 
 COMMAND_NOT_FOUND = 127
+MIN_EDIT_SECONDS = 1.5
 
 
 class Editor:
@@ -29,6 +31,7 @@ class Editor:
             raise UsageError(f"cannot write {self._path}: {error.strerror}", next_step="nothing was changed") from None
         # Ctrl-C belongs to the editor. Unlike SIG_IGN, a handler does not pass to it.
         previous = signal.signal(signal.SIGINT, lambda *_: None)
+        started = time.monotonic()
         try:
             code = subprocess.call(["/bin/sh", "-c", f'trap : INT; {self._command} "$1"', "sh", self._path])  # noqa: S603  the user's own editor
         finally:
@@ -37,7 +40,10 @@ class Editor:
             raise UsageError(f"there is no editor `{self._command}`", next_step="name one in the variable EDITOR")
         if code != 0:
             raise CommandRefused(f"nothing was changed: the editor `{self._command}` has ended with an error")
-        return read_file_or_stdin(self._path, "the edited file")
+        edited = read_file_or_stdin(self._path, "the edited file")
+        if edited == content and time.monotonic() - started < MIN_EDIT_SECONDS:
+            warn(f"`{self._command}` has ended at once. If it opens a window, make it wait, as in EDITOR='code --wait'")
+        return edited
 
 
 @contextmanager

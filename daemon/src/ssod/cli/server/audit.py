@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
@@ -153,6 +154,8 @@ def summary(
 
     The playbook exposure.yml combines this for all servers.
     """
+    if not re.fullmatch(r"(user|uid|unit|certificate):[^*]+", principal):
+        raise UsageError(f"no caller has the name {principal}", next_step="write user:NAME, certificate:NAME or unit:NAME")
     ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
     found = summarize((raw for _, raw in _read_audit_lines(ordered)), principal)
     found.groups = list_groups(principal)
