@@ -1,5 +1,9 @@
 ---
+security_fixes:
+  - ssod - a web site could start or release a snapshot through a browser that has an administrator's certificate.
 bugfixes:
+  - deliveries - accept an ``owner`` and a ``group`` that are numbers, even if the host does not know them.
+  - deliveries - refuse two entries that reach one file through a link.
   - ssoctl - accepts an hour with a zone again, such as ``2024-03-05T10+01:00``.
   - ssod - ``GET /v1/changes`` accepts seconds since 1970 in ``since`` again. It still refuses a number that looks like a date.
   - playbooks - no longer check your own variable because another playbook uses its name, such as ``sso_test`` or ``sso_config``.

@@ -7,5 +7,6 @@ bugfixes:
   - ssod - a redemption no longer deletes all used tickets at once, which could lock SQLite for seconds.
   - snapshots - a large store no longer leaves a change unsaved for more than five minutes, while a snapshot takes less than 90 s.
   - ssod - a write no longer reports success if somebody has cancelled its wait for a synchronous replica.
+  - ssod - a connection that PostgreSQL refuses for its limit no longer makes the server close its other connections.
   - ssod - after a write that changes nothing, the same server no longer answers with an older version from its cache.
   - ssod - adopting rights or a rotation right after a large import no longer times out, or delays the master's heartbeat.

@@ -100,6 +100,7 @@ BAD_REQUESTS = [
     malformed("an endless timeout", b'{"timeout": 1e400}', "/v1/secret/distribute"),
     BadRequest("a wrong content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {"Content-Type": "text/plain"}),
     BadRequest("no content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {}),
+    BadRequest("a web site", "POST", "/v1/snapshots/release", None, 403, "forbidden", {"Origin": "https://site.example"}),
     BadRequest("an unknown path", "GET", "/v1/" + CANARY, None, 404, "no-such-path"),
     BadRequest("a path above", "GET", "/v1/../../etc/passwd", None, 404, "no-such-path"),
     BadRequest("a slash too many", "GET", "/v1/health/", None, 404, "no-such-path"),

@@ -60,6 +60,18 @@ def test_dropped_connections_are_replaced(postgres: Postgres, database: Database
     assert environment.read() == before
 
 
+def test_refused_connection_ends_no_other_one(postgres: Postgres) -> None:
+    postgres.execute("CREATE ROLE limited LOGIN CONNECTION LIMIT 1 IN ROLE ssod")
+    database = Database(create_database_engine(postgres.scratch_url().replace("ssod@", "limited@")))
+    with database.transaction() as earlier:
+        with pytest.raises(DatabaseUnavailable, match="too many connections"):
+            database.fetch_all(text("SELECT 1"))
+        postgres.execute("ALTER ROLE limited CONNECTION LIMIT 2")
+        database.fetch_all(text("SELECT 1"))
+        assert earlier.scalar(text("SELECT 1")) == 1
+    database.dispose()
+
+
 def test_unfinished_transaction_is_lost_with_the_database(postgres: Postgres, database: Database) -> None:
     """A change whose commit did not arrive was never made."""
     with pytest.raises(DatabaseUnavailable), database.transaction() as connection:

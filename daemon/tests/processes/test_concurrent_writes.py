@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from typing import Any
 
 import psycopg
 import pytest
@@ -86,14 +87,23 @@ def test_writers_reuse_their_connections_and_give_them_back(pair: Fleet) -> None
 
 @pytest.mark.usefixtures("postgres")  # it skips the test without PostgreSQL
 def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Postgres, fleet: Callable[..., Fleet]) -> None:
-    """PostgreSQL then reports a commit, which a failover would lose."""
+    """PostgreSQL then reports a commit, which a failover would lose. A repetition finds the value, and must wait too."""
+    own_postgres.execute("ALTER SYSTEM SET client_min_messages = error")
+    own_postgres.execute("SELECT pg_reload_conf()")
     m1 = fleet("m1", url=own_postgres.url())["m1"]
     own_postgres.execute("ALTER SYSTEM SET synchronous_standby_names = 'absent'")
     own_postgres.execute("SELECT pg_reload_conf()")
     cancel = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
     wait_for(lambda: own_postgres.value(cancel), "the master's heartbeat has waited for the replica")
-    with ThreadPoolExecutor(1) as pool:
-        answer = pool.submit(m1.call, "PUT", f"{PATH}/db", {"properties": {"password": "new"}})
-        wait_for(lambda: own_postgres.value(cancel) is not None and answer.done(), "the write has ended")
-    status, problem = answer.result()
-    assert (status, "a failover could lose it" in problem["detail"]) == (503, True), problem
+
+    def write_and_cancel() -> tuple[int, Any]:
+        with ThreadPoolExecutor(1) as pool:
+            answer = pool.submit(m1.call, "PUT", f"{PATH}/db", {"properties": {"password": "new"}})
+            wait_for(lambda: own_postgres.value(cancel) is not None and answer.done(), "the write has ended")
+        return answer.result()
+
+    for status, problem in (write_and_cancel(), write_and_cancel()):
+        assert (status, "a failover could lose it" in problem["detail"]) == (503, True), problem
+    own_postgres.execute("ALTER SYSTEM RESET synchronous_standby_names")
+    own_postgres.execute("SELECT pg_reload_conf()")
+    assert not any(m1.ok("PUT", f"{PATH}/db", {"properties": {"password": "new"}})["changes"].values())

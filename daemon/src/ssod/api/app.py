@@ -73,7 +73,8 @@ class Exchange(msgspec.Struct, frozen=True):
 @dataclass(frozen=True, kw_only=True)
 class AppContext:
     """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
-    whether the caller may send a large body, before it is read.
+    whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's replica has what this
+    server has written. It returns None if there is no doubt.
     """
 
     callers: CallerResolver
@@ -82,6 +83,7 @@ class AppContext:
     on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
     is_database_lost: Callable[[], bool] = lambda: False
+    confirm_commits: Callable[[], Awaitable[None] | None] = lambda: None
 
 
 class App:
@@ -116,6 +118,7 @@ class App:
         self._denials = context.denials
         self._on_refusal = context.on_refusal
         self._is_database_lost = context.is_database_lost
+        self._confirm_commits = context.confirm_commits
 
     def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
         """Answer a request. It gets a task only if it must wait for something other than the audit log."""
@@ -164,6 +167,8 @@ class App:
 
     def _respond(self, exchange: Exchange) -> Response | PendingResponse:
         request = exchange.request
+        if b"origin" in request.headers and request.method != b"GET":  # the browser may have a visitor's certificate
+            raise Forbidden("a web site may not use this API", next_step="use a program other than a browser")
         if not request.is_complete or len(request.body) > MAX_BODY_BYTES_WITHOUT_ROLE:
             return self._respond_to_large_request(exchange)
         if request.body:
@@ -204,7 +209,16 @@ class App:
         if result is None or isinstance(result, msgspec.Struct):
             return _to_response(result)
         is_long_poll = route.cancel_on_disconnect and WAIT_PARAMETER.name in target.query
+        if route.changes_store:
+            return self._confirm_change(result)
         return _await_response(connection.cancel_on_disconnect(result) if is_long_poll else result)
+
+    async def _confirm_change(self, result: Awaitable[HandlerResult]) -> Response:
+        """The repetition of a failed change may find it done, although a failover would still lose it."""
+        response = await _await_response(result)
+        if (confirmation := self._confirm_commits()) is not None:
+            await confirmation
+        return response
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
         return self._handle_error("", "", peer, f"{self._tracking_prefix}-{next(self._request_counter)}", error)

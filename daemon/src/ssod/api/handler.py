@@ -20,6 +20,8 @@ from ssod.errors import MalformedRequest
 
 T = TypeVar("T")
 
+_STORE_PATHS = ("/v1/applications/", "/v1/kv/", "/v1/roles/", "/v1/sso", "/v1/import")
+
 # Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
 _ENTITY_TAG = re.compile(r'"[^"]*"')
 
@@ -110,3 +112,8 @@ class Route(NamedTuple):
     def is_mutating(self) -> bool:
         """Whether the request may change stored data. Then a precondition such as If-Match is refused."""
         return self.method != "GET" and not self.read_only
+
+    @property
+    def changes_store(self) -> bool:
+        """Whether the request may change values or rights in the SSO database."""
+        return self.is_mutating and self.path.startswith(_STORE_PATHS) and "/tickets" not in self.path

@@ -28,6 +28,7 @@ class ServerEndpoints:
     def __init__(self, server: LocalServer, audit: AuditRecorder, store: SocketStore) -> None:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
+        database = context.database
         shared = AppContext(
             callers=CallerResolver(
                 context.node.clock,
@@ -38,6 +39,7 @@ class ServerEndpoints:
             denials=DenialLog(audit, context.node.clock),
             on_refusal=services.metrics.count_refusal,
             is_database_lost=lambda: context.copy.is_database_lost,
+            confirm_commits=lambda: context.executor(database.confirm_commits) if database.has_doubtful_commits else None,
             admit=context.authorizer.require_right_anywhere,
         )
         self._store = store
@@ -70,6 +72,10 @@ class ServerEndpoints:
                 self._loopback_sockets[listener] = self._store.listen_tcp(address)
         except OSError as error:
             log.warning(f"{name} is not served at {address}: {error.strerror}")
+
+    @property
+    def has_local_api(self) -> bool:
+        return self._local_api in self._loopback_sockets
 
     async def serve_local_callers(self) -> None:
         await self.api.serve_unix_socket()

@@ -17,7 +17,7 @@ from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
 from ssod.db.engine.pool import ConnectionPool
-from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error
+from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error, is_full
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -63,6 +63,8 @@ class Database:
         self._own_environments: Callable[[], frozenset[str]] = frozenset
         # After an error or a new connection, this may be another database than before.
         self._may_be_replaced = True
+        # How many commits a replica may lack, and how many of them a later commit has confirmed.
+        self._doubtful_commits = self._confirmed_commits = 0
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
@@ -112,6 +114,7 @@ class Database:
         """
         if isinstance(pool := self.engine.pool, ConnectionPool):
             pool.note_write()
+        doubtful_commits = self._doubtful_commits
         with ExitStack() as stack:
             try:
                 with skip_connection_ping():
@@ -119,6 +122,16 @@ class Database:
             except ConnectionLost:
                 connection = stack.enter_context(self._begin_write())
             yield connection
+        self._confirmed_commits = doubtful_commits
+
+    @property
+    def has_doubtful_commits(self) -> bool:
+        return self._doubtful_commits > self._confirmed_commits
+
+    def confirm_commits(self) -> None:
+        """Wait until a synchronous replica has all earlier commits. The lock is a change, so its commit waits for them."""
+        with self.write_transaction():
+            pass
 
     @contextmanager
     def _begin_write(self) -> Iterator[SigningConnection]:
@@ -177,13 +190,15 @@ class Database:
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
                 if cancelled_waits:
+                    self._doubtful_commits += 1
                     raise DatabaseUnavailable(
                         f"the SSO database has the change, but a failover could lose it: {cancelled_waits[0]}",
-                        next_step="bring its synchronous replica back, then check that the change is there",
+                        next_step="bring its synchronous replica back, then repeat this on the same server",
                     )
             except SQLAlchemyError:
                 if is_committing:
                     signer.commit_withdrawals()
+                    self._doubtful_commits += 1
                 raise
             finally:
                 if announced.changes:
@@ -199,7 +214,7 @@ class Database:
             raise find_wrong_statement_error(error) or self._handle_failure(error) from None
 
     def _handle_failure(self, error: SQLAlchemyError) -> DatabaseUnavailable:
-        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
+        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not is_full(error):
             self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
         if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
             # The database may have moved to another host, and the old host is now a standby. So make new connections from now

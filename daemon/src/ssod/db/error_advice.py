@@ -15,6 +15,11 @@ def describe_database_error(error: Exception) -> str:
 
 
 _WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
+_FULL_DATABASE_ADVICE = {
+    "too many c": "let the database accept more connections (docs/operations/scaling.md)",
+    "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
+    "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
+}
 # What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
 # connection could be made, there is no SQLSTATE.
 _DATABASE_ERROR_ADVICE = {
@@ -31,9 +36,7 @@ _DATABASE_ERROR_ADVICE = {
     "pooler shares its sessions": "correct pgbouncer.ini",
     "unsupported startup parameter": "set ignore_startup_parameters = options in pgbouncer.ini",
     "no answer to the first query": "if a pooler is in front of PostgreSQL, check that PostgreSQL runs, and that the pool is not full",
-    "too many c": "let the database accept more connections (docs/operations/scaling.md)",
-    "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
-    "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
+    **_FULL_DATABASE_ADVICE,
     "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
     "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
     "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
@@ -73,6 +76,11 @@ def find_database_error_advice(error: SQLAlchemyError) -> str | None:
         ),
         None,
     )
+
+
+def is_full(error: SQLAlchemyError) -> bool:
+    """Whether the database works, but takes no further connection."""
+    return any(each in describe_database_error(error) for each in _FULL_DATABASE_ADVICE)
 
 
 def database_error_next_step(error: SQLAlchemyError) -> str:
