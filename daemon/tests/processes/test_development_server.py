@@ -11,6 +11,7 @@ import subprocess
 import sys
 import urllib.request
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 from typing import NamedTuple
@@ -45,9 +46,9 @@ def start(tmp_path: Path) -> Iterator[Callable[..., Started]]:
     processes: list[subprocess.Popen[str]] = []
     (tmp_path / "tmp").mkdir()
 
-    def start(*directory: Path) -> Started:
-        environment = os.environ | {"TMPDIR": str(tmp_path / "tmp")}
-        processes.append(process := subprocess.Popen([*COMMAND, *directory], stdout=subprocess.PIPE, text=True, env=environment))
+    def start(*directory: Path, hangup: str = "default") -> Started:
+        environment, command = os.environ | {"TMPDIR": str(tmp_path / "tmp")}, ["env", f"--{hangup}-signal=HUP", *COMMAND]
+        processes.append(process := subprocess.Popen([*command, *directory], stdout=subprocess.PIPE, text=True, env=environment))
         printed = ""
         while "Ready" not in printed:
             assert process.stdout is not None
@@ -72,6 +73,15 @@ def test_server_says_what_it_is_and_serves_both_apis(start: Callable[..., Starte
     server.process.send_signal(signal.SIGHUP)
     assert server.process.wait(LIMIT) == 0
     assert list((tmp_path / "tmp").iterdir()) == [] and not Path(server.variables["SSOD_SOCKET"]).parent.exists()
+
+
+def test_servers_that_start_together_have_their_own_ports_and_obey_nohup(start: Callable[..., Started]) -> None:
+    with ThreadPoolExecutor(2) as pool:
+        first, second = pool.map(lambda _: start(hangup="ignore"), range(2))
+    assert first.variables["BAO_ADDR"] != second.variables["BAO_ADDR"]
+    first.process.send_signal(signal.SIGHUP)
+    first.ssoctl("status")
+    assert first.process.poll() is None
 
 
 def test_killed_server_leaves_no_file(start: Callable[..., Started], tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ from ssod.daemon.pollers import DatabasePoller, KeyringPoller
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
-from ssod.errors import SsodError
+from ssod.errors import ConfigurationRefused, SsodError
 from ssod.system import log, tls
 from ssod.system.memory import find_memory_problem, protect_memory
 from ssod.system.sd_notify import SystemdNotifier
@@ -75,7 +75,10 @@ class Daemon:
         loop = asyncio.get_running_loop()
         loop.add_signal_handler(signal.SIGTERM, self._stopping.set)
         loop.add_signal_handler(signal.SIGINT, self._stopping.set)
-        loop.add_signal_handler(signal.SIGHUP, self._stopping.set if set_up else lambda: self._spawn(self._reload()))
+        if set_up is None:
+            loop.add_signal_handler(signal.SIGHUP, lambda: self._spawn(self._reload()))
+        elif signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # nohup
+            loop.add_signal_handler(signal.SIGHUP, self._stopping.set)
         schema = DatabaseSchemaCheck(self._context.database, self._context.executor)
         async with self._cleanup:
             await self._start(schema)
@@ -84,6 +87,8 @@ class Daemon:
             self._start_loops()
             self._spawn(schema.retry_until_checked(self._stopping.set))
             if set_up is not None:
+                if not self._endpoints.has_local_api:
+                    raise ConfigurationRefused(f"another program has taken {self._config.local_api.listen}", next_step="try again")
                 await set_up(self._config)
             await self._stopping.wait()
         if schema.error is not None:

@@ -1,5 +1,6 @@
 """Prepares the directory of a development server. It never uses a file of a real environment."""
 
+import errno
 import fcntl
 import os
 import socket
@@ -38,7 +39,8 @@ def open_directory(given: str) -> Iterator[Path]:
         if not (directory / "ca.pem").exists():
             write_certificates({SERVER_NAME: directory})
         # Each start writes it again, so an edit cannot lead to another database or address.
-        write_config(directory, SERVER_NAME, directory / DATABASE_FILE, sockets=sockets, openbao_port=find_free_port(OPENBAO_PORT))
+        port = _reserve_port(stack.enter_context(socket.socket(socket.AF_UNIX)))
+        write_config(directory, SERVER_NAME, directory / DATABASE_FILE, sockets=sockets, openbao_port=port)
         migrate(f"sqlite:///{directory / DATABASE_FILE}")
         yield directory / CONFIG_FILE
 
@@ -81,6 +83,20 @@ def _find_foreign_files(directory: Path) -> str:
         if other := database.execute("SELECT name FROM server WHERE name != ?", [SERVER_NAME]).fetchone():
             return f"its database has the server {other[0]}"
     return ""
+
+
+def _reserve_port(lock: socket.socket) -> int:
+    """Two servers that start together would find the same port free. Only one can give its `lock` the name of that port."""
+    port = find_free_port(OPENBAO_PORT)
+    while True:
+        try:
+            lock.bind(f"\0ssod-dev-{port}")
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+            port = find_free_port()
+        else:
+            return port
 
 
 def find_free_port(preferred: int = 0) -> int:
