@@ -96,14 +96,15 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
     cancel = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
     wait_for(lambda: own_postgres.value(cancel), "the master's heartbeat has waited for the replica")
 
-    def write_and_cancel() -> tuple[int, Any]:
+    def write_and_cancel(path: str, member: str) -> tuple[int, Any]:
         with ThreadPoolExecutor(1) as pool:
-            answer = pool.submit(m1.call, "PUT", f"{PATH}/db", {"properties": {"password": "new"}})
+            answer = pool.submit(m1.call, "PUT", path, {member: {"password": "new"}})
             wait_for(lambda: own_postgres.value(cancel) is not None and answer.done(), "the write has ended")
         return answer.result()
 
-    for status, problem in (write_and_cancel(), write_and_cancel()):
-        assert (status, "a failover could lose it" in problem["detail"]) == (503, True), problem
+    for request in ((f"{PATH}/db", "properties"), (f"{PATH}/db", "properties"), ("/v1/secret/data/app/db", "data")):
+        status, problem = write_and_cancel(*request)
+        assert (status, "a failover could lose it" in str(problem)) == (503, True), problem
     own_postgres.execute("ALTER SYSTEM RESET synchronous_standby_names")
     own_postgres.execute("SELECT pg_reload_conf()")
     assert not any(m1.ok("PUT", f"{PATH}/db", {"properties": {"password": "new"}})["changes"].values())

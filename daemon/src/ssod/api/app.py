@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import dataclass
 from functools import partial
@@ -73,8 +74,8 @@ class Exchange(msgspec.Struct, frozen=True):
 @dataclass(frozen=True, kw_only=True)
 class AppContext:
     """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
-    whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's replica has what this
-    server has written. It returns None if there is no doubt.
+    whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's synchronous
+    replica has all commits before a time of the monotonic clock.
     """
 
     callers: CallerResolver
@@ -83,7 +84,7 @@ class AppContext:
     on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
     is_database_lost: Callable[[], bool] = lambda: False
-    confirm_commits: Callable[[], Awaitable[None] | None] = lambda: None
+    confirm_commits: Callable[[float], Awaitable[None]] | None = None
 
 
 class App:
@@ -209,15 +210,16 @@ class App:
         if result is None or isinstance(result, msgspec.Struct):
             return _to_response(result)
         is_long_poll = route.cancel_on_disconnect and WAIT_PARAMETER.name in target.query
-        if route.changes_store:
+        if route.changes_store and target.query.get("dry_run") != "true":
             return self._confirm_change(result)
         return _await_response(connection.cancel_on_disconnect(result) if is_long_poll else result)
 
     async def _confirm_change(self, result: Awaitable[HandlerResult]) -> Response:
         """The repetition of a failed change may find it done, although a failover would still lose it."""
+        began = time.monotonic()
         response = await _await_response(result)
-        if (confirmation := self._confirm_commits()) is not None:
-            await confirmation
+        if self._confirm_commits is not None:
+            await self._confirm_commits(began)
         return response
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:

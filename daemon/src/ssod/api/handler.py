@@ -20,7 +20,7 @@ from ssod.errors import MalformedRequest
 
 T = TypeVar("T")
 
-_STORE_PATHS = ("/v1/applications/", "/v1/kv/", "/v1/roles/", "/v1/sso", "/v1/import")
+_STORE_PATH = re.compile(r"/v1/(roles|sso|import|(applications|kv|secret/\w+)/\{application\}(?!/tickets))")
 
 # Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
 _ENTITY_TAG = re.compile(r'"[^"]*"')
@@ -116,4 +116,4 @@ class Route(NamedTuple):
     @property
     def changes_store(self) -> bool:
         """Whether the request may change values or rights in the SSO database."""
-        return self.is_mutating and self.path.startswith(_STORE_PATHS) and "/tickets" not in self.path
+        return self.is_mutating and _STORE_PATH.match(self.path) is not None

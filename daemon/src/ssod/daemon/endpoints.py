@@ -28,7 +28,11 @@ class ServerEndpoints:
     def __init__(self, server: LocalServer, audit: AuditRecorder, store: SocketStore) -> None:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
-        database = context.database
+
+        async def confirm_commits(before: float) -> None:
+            if not context.database.has_confirmed_commits(before):
+                await context.executor(context.database.confirm_commits)
+
         shared = AppContext(
             callers=CallerResolver(
                 context.node.clock,
@@ -39,7 +43,7 @@ class ServerEndpoints:
             denials=DenialLog(audit, context.node.clock),
             on_refusal=services.metrics.count_refusal,
             is_database_lost=lambda: context.copy.is_database_lost,
-            confirm_commits=lambda: context.executor(database.confirm_commits) if database.has_doubtful_commits else None,
+            confirm_commits=confirm_commits,
             admit=context.authorizer.require_right_anywhere,
         )
         self._store = store

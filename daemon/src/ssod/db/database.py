@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 from typing import Any
 
-from sqlalchemy import Engine, Executable, Row, event, select
+from sqlalchemy import Engine, Executable, Row, event, func, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
@@ -63,8 +63,8 @@ class Database:
         self._own_environments: Callable[[], frozenset[str]] = frozenset
         # After an error or a new connection, this may be another database than before.
         self._may_be_replaced = True
-        # How many commits a replica may lack, and how many of them a later commit has confirmed.
-        self._doubtful_commits = self._confirmed_commits = 0
+        # A synchronous replica has all commits before this time of the monotonic clock.
+        self._confirmed_at = float("-inf")
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
@@ -114,7 +114,7 @@ class Database:
         """
         if isinstance(pool := self.engine.pool, ConnectionPool):
             pool.note_write()
-        doubtful_commits = self._doubtful_commits
+        began = time.monotonic()
         with ExitStack() as stack:
             try:
                 with skip_connection_ping():
@@ -122,16 +122,16 @@ class Database:
             except ConnectionLost:
                 connection = stack.enter_context(self._begin_write())
             yield connection
-        self._confirmed_commits = doubtful_commits
+        self._confirmed_at = max(self._confirmed_at, began)
 
-    @property
-    def has_doubtful_commits(self) -> bool:
-        return self._doubtful_commits > self._confirmed_commits
+    def has_confirmed_commits(self, before: float) -> bool:
+        return self._confirmed_at >= before or self.dialect_name != "postgresql" or self.read_only
 
     def confirm_commits(self) -> None:
         """Wait until a synchronous replica has all earlier commits. The lock is a change, so its commit waits for them."""
-        with self.write_transaction():
-            pass
+        if self.fetch_all(select(func.current_setting("synchronous_standby_names")))[0][0]:
+            with self.write_transaction():
+                pass
 
     @contextmanager
     def _begin_write(self) -> Iterator[SigningConnection]:
@@ -190,15 +190,13 @@ class Database:
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
                 if cancelled_waits:
-                    self._doubtful_commits += 1
                     raise DatabaseUnavailable(
                         f"the SSO database has the change, but a failover could lose it: {cancelled_waits[0]}",
-                        next_step="bring its synchronous replica back, then repeat this on the same server",
+                        next_step="bring its synchronous replica back, then repeat this",
                     )
             except SQLAlchemyError:
                 if is_committing:
                     signer.commit_withdrawals()
-                    self._doubtful_commits += 1
                 raise
             finally:
                 if announced.changes:
