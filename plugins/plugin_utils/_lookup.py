@@ -185,7 +185,7 @@ def _socket_client(path: str, variables: t.Mapping[str, t.Any]) -> SsodClient:
 
 def warn_if_cached(response: t.Mapping[str, t.Any]) -> None:
     if response.get("cached_at"):
-        Display().warning(f"an SSO server cannot reach its database, so lookups get the values that it had at {response['cached_at']}")
+        Display().warning(f"the SSO database cannot be reached, or has lost changes, so lookups get the values that a server had at {response['cached_at']}")
 
 
 def require_field_value(values: t.Mapping[str, str], field: str, owner: str) -> str:

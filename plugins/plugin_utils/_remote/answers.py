@@ -45,14 +45,15 @@ class Answer(t.NamedTuple):
         return not self.is_outdated, self.status < 400, self.position or Position([], 0)
 
 
-def judge_answer(status: int, content: bytes, seen: Position | None, *, is_provisional: bool) -> Answer:
+def judge_answer(status: int, content: bytes, seen: Position | None, *, is_provisional: bool, is_after_refusal: bool) -> Answer:
+    """`is_after_refusal`: another server has refused the database's row."""
     position, is_cached = None, False
     with contextlib.suppress(ValueError, LookupError, TypeError, AttributeError):  # the caller reports this
         document = json.loads(content)
         is_cached, rank = document.get("cached_at") is not None, [int(each) for each in document.get("rank") or ()]
         is_provisional = is_provisional or (is_cached and not rank) or str(document.get("type")).endswith(":row-not-trusted")
         position = Position(rank, int(document["version"])) if status == 200 and "properties" in document else None
-    return Answer(status, content, position, is_provisional, position is not None and _is_older(position, seen, is_cached))
+    return Answer(status, content, position, is_provisional, position is not None and _is_older(position, seen, is_cached or is_after_refusal))
 
 
 def _is_older(answer: Position, seen: Position | None, is_cached: bool) -> bool:

@@ -95,10 +95,12 @@ class RemoteReader(SsodClient):
             if address is not None and address not in tried:
                 tried.add(address)
                 try:
-                    answer = self._ask(address, target, seen, *limits)
+                    response, content = self._ask(address, target, *limits)
                 except (OSError, http.client.HTTPException, SsodError) as error:
                     problems[address] = error
                 else:
+                    is_provisional, is_after_refusal = "holdfast-provisional" in response.headers, any(each.status == 409 for _, each in answers.values())
+                    answer = judge_answer(response.status, content, seen, is_provisional=is_provisional, is_after_refusal=is_after_refusal)
                     if answer.is_final:
                         for earlier, _answer in answers.values():
                             self._failures.record(earlier)
@@ -110,7 +112,7 @@ class RemoteReader(SsodClient):
             self._failures.record(endpoint)
         return max((answer for _endpoint, answer in answers.values() if not answer.is_outdated), key=lambda each: each.worth, default=None)
 
-    def _ask(self, address: Address, target: str, seen: Position | None, connect_timeout: float, answer_timeout: float) -> Answer:
+    def _ask(self, address: Address, target: str, connect_timeout: float, answer_timeout: float) -> tuple[http.client.HTTPResponse, bytes]:
         key, found = (os.getpid(), self._context, address), None
         if key in _connections:
             with contextlib.suppress(ConnectionError, ssl.SSLError, http.client.HTTPException):  # ssod has closed the idle connection
@@ -118,7 +120,7 @@ class RemoteReader(SsodClient):
         response, content = found or _exchange(key, self._connect(address, connect_timeout), target, answer_timeout)
         if response.status == 503:
             parse_ssod_response(response.status, content, f"GET {target}")  # raises the server's reason
-        return judge_answer(response.status, content, seen, is_provisional="holdfast-provisional" in response.headers)
+        return response, content
 
     def _connect(self, address: Address, timeout: float) -> http.client.HTTPConnection:
         connection = http.client.HTTPConnection(address.name, address.port)
