@@ -17,6 +17,8 @@ from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Delivery
 
 MAX_LINKS = 40
+# The highest id of a user or a group.
+MAX_ID = (1 << 32) - 2
 # No delivered file is this large. The limit stops a user from filling the memory of the service.
 MAX_COMPARED_BYTES = 64 << 20
 _OPEN_DIRECTORY = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
@@ -40,8 +42,9 @@ class PresentFile(NamedTuple):
 
 def resolve_permissions(delivery: Delivery) -> Permissions:
     """Without a group, the file gets the primary group of its owner. Raises DeliveryError."""
-    if delivery.owner.isdecimal() and (delivery.group or "").isdecimal():  # the host need not know the user of a container
-        return Permissions(int(delivery.owner), int(delivery.group or ""), int(delivery.mode, 8))
+    numbers = [int(each) for each in (delivery.owner, delivery.group) if each and each.isdecimal() and int(each) <= MAX_ID]
+    if len(numbers) > 1:  # the host need not know the user of a container
+        return Permissions(numbers[0], numbers[1], int(delivery.mode, 8))
     try:
         user = pwd.getpwuid(int(delivery.owner)) if delivery.owner.isdecimal() else pwd.getpwnam(delivery.owner)
     except KeyError:
@@ -98,7 +101,9 @@ class Destination:
             if not stat.S_ISREG(status.st_mode):
                 return None
             content = os.read(descriptor, min(status.st_size, MAX_COMPARED_BYTES))
-            attributes = read_attributes(descriptor) if status.st_nlink == 1 else {}
+            attributes = read_attributes(descriptor)
+            if status.st_nlink > 1:  # it may be a link to another file, so only the lack of an ACL counts
+                attributes = {name: each for name, each in attributes.items() if not each}
             return PresentFile(
                 content, Permissions(status.st_uid, status.st_gid, read_mode(status.st_mode, attributes)), attributes
             )

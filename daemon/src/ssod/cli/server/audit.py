@@ -154,7 +154,7 @@ def summary(
 
     The playbook exposure.yml combines this for all servers.
     """
-    if not re.fullmatch(r"(user|uid|unit|certificate):[^*]+", principal):
+    if not re.fullmatch(r"ssod|(user|uid|unit|certificate):(?!\*$).+", principal):
         raise UsageError(f"no caller has the name {principal}", next_step="write user:NAME, certificate:NAME or unit:NAME")
     ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
     found = summarize((raw for _, raw in _read_audit_lines(ordered)), principal)
