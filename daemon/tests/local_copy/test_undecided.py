@@ -14,7 +14,7 @@ from ssod.core.generation import GenerationRule
 from ssod.core.newest import MAX_NAMED_LOSSES, Decisions
 from ssod.core.rights import RowId
 from ssod.db.records import UnitCredential
-from ssod.errors import ConfigNotFound, RowNotTrusted
+from ssod.errors import ConfigNotFound, RowNotTrusted, VersionConflict
 from ssod.schemas.applications import Field
 
 OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
@@ -226,6 +226,39 @@ def test_server_that_lacks_a_lost_row_builds_only_on_the_other_rows(on_site: OnS
         await write(m1, "db", {"password": "new", "host": "h"}, if_version=2)
         await restore(site)
         assert await password(late) == "new"
+
+    on_site(scenario)
+
+
+def test_server_with_an_older_lost_row_lets_nobody_edit_it(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        snapshot = site.snapshot()
+        await write(site["m1"], "db", {"password": "older"})
+        await site.catch_up()
+        site.stop("m2")
+        await write(site["m1"], "db", {"password": "new"})
+        await site.catch_up()
+        site.replace_database(snapshot)
+        m2 = await site.start("m2")
+        for _ in range(2):
+            await site.catch_up()
+        with pytest.raises((RowNotTrusted, VersionConflict)):
+            await write(m2, "db", {"password": "older", "host": "h"}, if_version=1)
+
+    on_site(scenario)
+
+
+def test_keep_blocks_nothing_if_a_second_restore_has_brought_all_back(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, too_old = site["m1"], site.snapshot()
+        await write(m1, "db", {"password": "new"})
+        await site.catch_up()
+        for snapshot in (too_old, site.snapshot()):
+            site.replace_database(snapshot)
+            await site.catch_up()
+            await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
+            await site.catch_up()
+        assert not any(host.node.rights.decisions.find_loss("store") for host in site.running.values())
 
     on_site(scenario)
 

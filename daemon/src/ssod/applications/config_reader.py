@@ -37,7 +37,7 @@ _READ_ACTION_BY_REVEAL = {False: "read configuration", True: "reveal configurati
 class DecryptedConfig(NamedTuple):
     """`properties` has the values that the caller asked for. `masked` has the names of the masked fields that have a value.
 
-    If the values are not from the database, `cached_at` is when they were last known to be current. `rank` orders the answers of
+    `cached_at` is set if the values are not from the database, or if that has lost newer ones. `rank` orders the answers of
     all servers (client/rank.py).
     """
 

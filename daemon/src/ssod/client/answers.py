@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 @dataclass(frozen=True)
 class Config:
     """A configuration. `masked` has the names of the masked fields that have a value. If the SSO database cannot be reached,
-    `cached_at` is when `ssod` last read the configuration there. `expires` has the date of each field that has one. Times are
-    in RFC 3339. `rank` orders the answers of all servers (rank.py).
+    `cached_at` is when `ssod` last read the configuration there. It is also set if that database has lost a newer version.
+    `expires` has the date of each field that has one. Times are in RFC 3339. `rank` orders the answers of all servers (rank.py).
     """
 
     application: str

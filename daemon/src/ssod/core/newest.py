@@ -122,7 +122,7 @@ class Decisions(NamedTuple):
 
     def describe_losses(self, ranks: Mapping[RowId, int]) -> dict[str, Withdrawal]:
         """What the ledger must say about these lost configurations."""
-        named = {key for key in self.withdrawals if key.startswith(LOSS_PREFIX) and self._rank_of_loss(key)}
+        named = {key for key in self.withdrawals if key.startswith(LOSS_PREFIX) and key.count("/") > 1 and self._rank_of_loss(key)}
         losses: dict[str, Withdrawal] = {}
         for row, rank in ranks.items():
             if len(named) < MAX_NAMED_LOSSES:

@@ -135,7 +135,8 @@ class RepairService(ServiceBase):
             if highest_rank is not None and (choice is not None or self._may_go_back(newer, has_older_rows=bool(older))):
                 rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
                 if not dry_run:
-                    await self._raise_generation(highest_rank, choice)
+                    is_none_kept = node.settings.may_become_master and not (newer.needs_decision or newer.silent_servers)
+                    await self._raise_generation(highest_rank, None if choice == "keep" and is_none_kept else choice)
         if has_losses and not dry_run and not is_restoring:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:

@@ -14,7 +14,7 @@ from ssod.db.database import Database
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.state import LostRows
 from ssod.db.signing.tables import SignedTable
-from ssod.local_copy.file import CopyFile, Entry, Header, Stamp
+from ssod.local_copy.file import CopyFile, Entry, Stamp
 from ssod.local_copy.source import is_valid_state, read_found
 from ssod.local_copy.updates import with_recent
 
@@ -24,7 +24,6 @@ MAX_RECENT_ROWS, MAX_RECENT_BYTES = 1000, 32 << 10
 
 class _Copy(Protocol):
     file: CopyFile
-    header: Header | None
 
     @property
     def is_usable(self) -> bool: ...

@@ -133,8 +133,8 @@ class RowSigner:
         stamps = {row: self.read_stamp(table, each) for row, each in stored.items()}
         found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
         newer = {row: state for row, known in found.items() if (state := self._find_newer(table, row, known)) is not None}
-        for row in stamps.keys() - newer.keys() if table.name == "config" else ():
-            if (rank := self.decisions.find_unknown_loss(row, found.get(row, Known()).lost)) > stamps[row]:
+        for row in stamps if table.name == "config" else ():
+            if (rank := self.decisions.find_unknown_loss(row, found.get(row, Known()).lost)) > stamps[row]:  # in another copy
                 newer[row] = RowState(rank, 0, None, Record(), None)
         self._newer |= newer
         return newer
