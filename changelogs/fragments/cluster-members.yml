@@ -6,6 +6,10 @@ minor_changes:
   - status and ssoctl - ``status.yml``, ``ssoctl status`` and ``ssoctl check-health`` warn if the cluster would not fail over.
   - cluster - a member that boots starts Pacemaker only with a quorum, and not at all if it was removed meanwhile.
 bugfixes:
+  - restore_database - in the topology ``cluster``, the servers get the new address of the database even if a host of the cluster is down. They
+    went on serving old values. The run fails if a server that answers does not reach the database.
+  - site - restarts a plain server that was off while the database moved. The run was refused, as if the master were lost.
+  - status - shows the environment even if the first server cannot reach the database.
   - restore_database - the report names a server that did not answer, and may have newer values.
   - site - refuses to change a cluster without a quorum, or to drop a member that runs or may only be off. That could split the cluster.
   - site - a new member of a database cluster gets a copy from the primary. The run no longer hangs there.

@@ -34,6 +34,17 @@
   run_once: true
   register: __sso_tested
 
+# A server without the database passes that test, and serves old values.
+- name: Wait until every server that answers reaches the database
+  holdfast.sso.server_info:
+    may_be_down: true
+    caller: "{{ sso_operator }}"
+  register: __sso_connected
+  failed_when: false  # a new host may have no ssod yet. The task still fails after its last retry
+  until: __sso_connected.database.reachable | default(true)
+  retries: 30
+  delay: 1
+
 - name: Fail if a server that answers cannot encrypt and decrypt
   holdfast.sso.refuse:
     heading: the SSO database is restored, but these servers do not work. See `ssoctl status` there, and run this again

@@ -63,7 +63,8 @@
   vars:
     _sso_reasons: "{{ hostvars[_sso_restore.server]._sso_bad_copies }}"
     _sso_other_key: "{{ sso_backup_passphrase_file }} does not open it: name the right file with -e sso_backup_passphrase_file=FILE"
-    _sso_older: "{{ 'to use the one before it, add -e sso_snapshot=' ~ _sso_chosen.previous if _sso_chosen.previous else '' }}"
+    _sso_older: "{{ 'to use the one before it, add -e sso_snapshot=' ~ _sso_chosen.previous if _sso_chosen.previous and not _sso_lacks_key else '' }}"
+    _sso_lacks_key: "{{ _sso_reasons | join is search('sso_backup_share_files') }}"
   run_once: true
   when: hostvars[_sso_restore.server]._sso_opened_copy is undefined
 

@@ -19,8 +19,12 @@
               else _sso_server.master | default('') == inventory_hostname and 'keyring' in __sso_state.host.parts) }}
     _sso_becomes_plain: "{{ not _sso_may_become_master }}"
     # After a restore, only the new database names the master. A server must restart to reach it.
-    _sso_finds_master: "{{ _sso_restored_master is defined and not __sso_before.database.reachable | default(false) }}"
+    _sso_finds_master: "{{ not __sso_before.database.reachable | default(false) and (_sso_restored_master is defined or _sso_has_missed_restore) }}"
   vars:
+    # The database answers this host at the inventory's address, and another server is its master.
+    _sso_has_missed_restore: >-
+      {{ 'database' in _sso_checked.parts | default([])
+         and 'active' in ansible_play_hosts | map('extract', hostvars) | map(attribute='__sso_info.server.mastership', default='') }}
     _sso_server: "{{ __sso_before.server | default({}) }}"
   when: inventory_hostname in _sso_outdated
 
@@ -29,7 +33,8 @@
     reasons: >-
       new settings or a new version wait for a restart of ssod, and no server was restarted: {{ inventory_hostname }} cannot reach the
       master ({{ _sso_server.master | default('nobody', true) }}), and a restart would delete the keyring with which it decrypts.
-      Bring the master back or promote a server first (promote_master.yml -e sso_new_master=HOST), then run this again
+      Bring the master back or promote a server first (promote_master.yml -e sso_new_master=HOST), then run this again{{
+      '. If the master works, run this without --limit' if ansible_limit is defined else '' }}
   vars:
     _sso_server: "{{ __sso_before.server | default({}) }}"
   when:
