@@ -136,6 +136,19 @@ def test_only_a_new_file_gets_the_default_acl_of_its_directory(tmp_path: Path) -
     assert ["system.posix_acl_access" in os.listxattr(tmp_path / name) for name in ("present", "new")] == [False, True]
 
 
+@pytest.mark.parametrize(("directory_mode", "keeps_acl"), [(0o700, True), (0o770, False)])
+def test_file_with_a_second_name_gets_no_further_reader(tmp_path: Path, directory_mode: int, keeps_acl: bool) -> None:
+    for name in ("with", "without"):
+        write(tmp_path / name, b"old", "0640")
+        os.link(tmp_path / name, tmp_path / f"{name}.backup")
+    os.setxattr(tmp_path / "with", "system.posix_acl_access", acl(group=4, mask=4))
+    os.setxattr(tmp_path, "system.posix_acl_default", acl(group=4, mask=4))
+    tmp_path.chmod(directory_mode)
+    for name, has_acl in (("with", keeps_acl), ("without", False)):
+        write(tmp_path / name, b"new", "0640")
+        assert ("system.posix_acl_access" in os.listxattr(tmp_path / name)) is has_acl
+
+
 def test_host_need_not_know_an_owner_and_a_group_that_are_numbers() -> None:
     assert resolve_permissions(Delivery("name", (), "/file", owner="54321", group="54322", mode="0600")) == (54321, 54322, 0o600)
 

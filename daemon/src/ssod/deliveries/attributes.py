@@ -9,13 +9,14 @@ from collections.abc import Mapping
 Attributes = Mapping[str, bytes]
 
 _LABEL, _ACL = "security.selinux", "system.posix_acl_access"
+NO_ACL: Attributes = {_ACL: b""}
 # An ACL is a header, and then entries with a tag, permissions and an id (<linux/posix_acl_xattr.h>).
 _ACL_HEADER_BYTES, _ACL_ENTRY, _OWNING_GROUP = 4, struct.Struct("<HHI"), 0x04
 
 
 def read_attributes(descriptor: int) -> Attributes:
     """An empty ACL means that the file has none."""
-    found = {_ACL: b""}
+    found = dict(NO_ACL)
     for name in (_LABEL, _ACL):
         try:
             found[name] = os.getxattr(descriptor, name)

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from pathlib import PurePath
 from typing import NamedTuple
 
-from ssod.deliveries.attributes import Attributes, read_attributes, read_mode, write_attributes
+from ssod.deliveries.attributes import NO_ACL, Attributes, read_attributes, read_mode, write_attributes
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Delivery
 
@@ -101,9 +101,10 @@ class Destination:
             if not stat.S_ISREG(status.st_mode):
                 return None
             content = os.read(descriptor, min(status.st_size, MAX_COMPARED_BYTES))
-            attributes = read_attributes(descriptor)
-            if status.st_nlink > 1:  # it may be a link to another file, so only the lack of an ACL counts
-                attributes = {name: each for name, each in attributes.items() if not each}
+            # Whoever may write to the directory could plant a link to another file, whose ACL lets him read.
+            parent = os.fstat(self._directory)
+            is_closed = parent.st_uid == os.geteuid() and not parent.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+            attributes = read_attributes(descriptor) if status.st_nlink == 1 or is_closed else NO_ACL
             return PresentFile(
                 content, Permissions(status.st_uid, status.st_gid, read_mode(status.st_mode, attributes)), attributes
             )

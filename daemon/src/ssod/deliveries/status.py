@@ -122,7 +122,8 @@ def _judge_file(record: DeliveryRecord, stamp: str, newest: Mapping[str, int]) -
     if record.reverted:
         tried = ", ".join(f"{name} version {version}" for name, version in record.incoming.items())
         return "reverted", f"with {tried}, {record.reverted}. Next: correct the value, or run `ssoctl deliver retry`"
-    if record.versions and stamp != record.stamp and record.undo is None:
+    # A boot erases a file below /run, and it stays away until a server answers.
+    if record.versions and stamp != record.stamp and record.undo is None and (stamp or record.is_checked):
         conflict = ", again. Does the program write to it? To put it back, run `ssoctl deliver retry`" if record.is_repaired else ""
         return "modified", f"somebody else has changed or removed the file{conflict}"
     if record.versions and (record.undo or any(version > record.versions.get(name, 0) for name, version in newest.items())):

@@ -8,6 +8,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from ssod.deliveries import systemd
+from ssod.deliveries.attributes import NO_ACL
 from ssod.deliveries.errors import DeliveryError, DiskFull, SandboxOutdated
 from ssod.deliveries.files import Destination, PresentFile, open_destination, resolve_permissions
 from ssod.deliveries.plan import Delivery
@@ -66,7 +67,7 @@ class FileWriter:
             present = destination.read()
             # Whoever may write to the directory could plant a file whose ACL lets him read.
             is_trusted = present is not None and present.permissions.uid in (0, file.permissions.uid)
-            destination.stage(file._replace(attributes=present.attributes) if present and is_trusted else file)
+            destination.stage(file._replace(attributes=present.attributes if is_trusted else NO_ACL) if present else file)
 
     def commit(self) -> None:
         """Call `sync` afterwards."""
