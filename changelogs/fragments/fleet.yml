@@ -17,6 +17,8 @@ minor_changes:
   - client - a run names each delivery that it removes, a misspelt variable, and the old certificate of a rebuilt host. An unchanged client takes
     fewer tasks.
 bugfixes:
+  - remove_client and remove_server - name each server that has not confirmed the removal. It could go on serving the host.
+  - remove_server - says that the delivered files and credentials stay on the host.
   - status - shows the deliveries that a host has, whatever its variables are, and names a client whose list of servers is old.
   - playbooks - those that change the servers name the clients that they have not updated.
   - client - keeps a server that is still enrolled, even if the inventory lacks it.

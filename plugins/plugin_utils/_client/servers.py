@@ -27,7 +27,8 @@ def describe_old_lists(*, clients: t.Sequence[str], check_mode: bool) -> str:
     verb = "would keep" if check_mode else "keep"
     if not clients:
         return f"clients of another inventory, and servers with deliveries, {verb} their old list of servers. Next, if you have any: run site.yml"
-    return f"these clients {verb} their old list of servers: {abbreviate_names(clients)}. Next: run site.yml, with the inventory that has them"
+    step = "run site.yml, with the inventory that has them. It also updates the deliveries of servers"
+    return f"these clients {verb} their old list of servers: {abbreviate_names(clients)}. Next: {step}"
 
 
 def _address_of(server: str, variables: t.Mapping[str, t.Any]) -> str:

@@ -31,6 +31,7 @@
   delegate_to: "{{ _sso_summary.asked }}"
   run_once: true
   register: __sso_client_exposure
+  ignore_unreachable: true  # the next task then fails, which a rescue can catch
 
 - name: Show what the principal may read, and has read
   ansible.builtin.debug:

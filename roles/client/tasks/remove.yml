@@ -33,7 +33,7 @@
   run_once: true
   changed_when: true
 
-- name: Wait until every server that answers refuses these certificates
+- name: Wait until every server that has the database refuses these certificates
   holdfast.sso.server_info:
     revocations: true
     caller: "{{ sso_operator | default('root') }}"
@@ -41,12 +41,30 @@
   until: __sso_client_refusing is failed or __sso_client_refusing.revocations | map(attribute='key') is superset(_sso_client_removal.all_keys)
   retries: 20
   delay: 1
-  when: inventory_hostname in _sso_summary.answering and not ansible_check_mode
+  when: inventory_hostname in _sso_summary.answering and __sso_info.environment is truthy and not ansible_check_mode
+
+- name: Name the servers that may not know of the removal
+  holdfast.sso.refuse:
+    reasons: []
+    warnings:
+      - >-
+        {{ _sso_unconfirmed | join(', ') }}: not confirmed. A server that runs without the SSO database still gives {{ sso_removed_client }} values.
+        Next: stop ssod there, or bring its database back
+  vars: &unconfirmed
+    _sso_unconfirmed: >-
+      {{ [] if ansible_check_mode else _sso_summary.enrolled | difference(ansible_play_hosts | map('extract', hostvars)
+           | selectattr('__sso_client_refusing.revocations', 'defined') | map(attribute='inventory_hostname')) | sort }}
+  run_once: true
+  when: _sso_unconfirmed is truthy
 
 - name: Say what is left to do
   ansible.builtin.debug:
     msg:
-      - "{{ sso_removed_client }} {{ 'would get' if ansible_check_mode else 'gets' }} nothing from now on. It keeps the files and credentials that it has."
+      - >-
+        {{ sso_removed_client }} {{ 'would get' if ansible_check_mode else 'gets' }} nothing from now on{{
+        ', EXCEPT perhaps from ' ~ _sso_unconfirmed | join(', ') if _sso_unconfirmed else '' }}.
+        It keeps the files and credentials that it has; those below /run last until its next boot.
       - "next: take it out of the inventory, and run `ssoctl application users APP --remove certificate:{{ sso_removed_client | lower }}` for each application"
       - "if the host may be in the wrong hands: change the values below (docs/runbooks/exposure.md)"
+  vars: *unconfirmed
   run_once: true

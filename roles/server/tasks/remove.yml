@@ -37,7 +37,7 @@
   # In check mode, the master has not moved.
   when: not (ansible_check_mode and sso_removed_server == _sso_summary.environment.master)
 
-- name: Wait until every server that answers refuses these certificates
+- name: Wait until every server that has the database refuses these certificates
   holdfast.sso.server_info:
     revocations: true
     caller: "{{ sso_operator }}"
@@ -49,7 +49,7 @@
   vars:
     _sso_removed_keys: "{{ __sso_removed.server.revoked | map(attribute='key') | list }}"
   when:
-    - inventory_hostname in _sso_summary.answering
+    - inventory_hostname in _sso_summary.answering and __sso_info.environment is truthy
     - inventory_hostname != sso_removed_server
     - not ansible_check_mode
 
