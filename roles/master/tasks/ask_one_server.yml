@@ -1,6 +1,6 @@
 ---
 # One server asks all others over TLS. If a host does not answer, this costs a few seconds, and the next one is asked. So it is if
-# one of the first two lacks the database, because only that server may lack it.
+# one of the first two lacks the database or has an older one, because only that server may lack it.
 - name: Ask the first server that answers for the state of all servers
   holdfast.sso.server_info:
     everywhere: true
@@ -13,7 +13,9 @@
     index_var: _sso_asked_before
     break_when:
       - __sso_status.server is defined
-      - __sso_status.environment is not none or (_sso_asked_before >= 2 and not _sso_must_reach_database | default(false))
+      - >-
+        __sso_status.environment.epoch | default(-1) >= __sso_status.server.epoch
+        or (_sso_asked_before >= 2 and not _sso_must_reach_database | default(false))
   run_once: true
   timeout: 30
   failed_when: false  # the next tasks report it

@@ -47,7 +47,7 @@ _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is de
 # Short names for the results of other tasks. _sso_infos has the answer of each host, and _sso_status that of tasks/ask_one_server.yml.
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_answers: "{{ __sso_status.results | selectattr('server', 'defined') }}"
-_sso_status: "{{ (_sso_answers | selectattr('environment') + _sso_answers) | first | default({}) }}"
+_sso_status: "{{ (_sso_answers | selectattr('environment') | sort(attribute='environment.epoch', reverse=true) + _sso_answers) | first | default({}) }}"
 _sso_candidate_info: "{{ __sso_candidate_peers if __sso_candidate_peers.server is defined else __sso_candidate_look }}"
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"

@@ -19,8 +19,11 @@
               else _sso_server.master | default('') == inventory_hostname and 'keyring' in __sso_state.host.parts) }}
     _sso_becomes_plain: "{{ not _sso_may_become_master }}"
     # After a restore, only the new database names the master. A server must restart to reach it.
-    _sso_finds_master: "{{ not __sso_before.database.reachable | default(false) and (_sso_restored_master is defined or _sso_has_missed_restore) }}"
+    _sso_finds_master: "{{ _sso_lacks_database and (_sso_restored_master is defined or _sso_has_missed_restore) }}"
   vars:
+    # The old database may answer again. Its epoch is lower than that of the restored one.
+    _sso_lacks_database: >-
+      {{ not __sso_before.database.reachable | default(false) or __sso_before.environment.epoch | default(0) < _sso_server.epoch }}
     # The database answers this host at the inventory's address, and another server is its master.
     _sso_has_missed_restore: >-
       {{ 'database' in _sso_checked.parts | default([])
