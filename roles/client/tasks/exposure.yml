@@ -31,7 +31,14 @@
   delegate_to: "{{ _sso_summary.asked }}"
   run_once: true
   register: __sso_client_exposure
-  ignore_unreachable: true  # the next task then fails, which a rescue can catch
+  ignore_unreachable: true
+  ignore_errors: true  # the next task fails instead, because no rescue catches a dead host
+
+- name: Fail without that comparison
+  holdfast.sso.refuse:
+    reasons: "{{ _sso_summary.asked }} could not make the list: {{ __sso_client_exposure.msg | default('no reason is known') }}"
+  run_once: true
+  when: __sso_client_exposure.lines is undefined
 
 - name: Show what the principal may read, and has read
   ansible.builtin.debug:

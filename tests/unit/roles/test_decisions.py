@@ -48,7 +48,7 @@ def test_task_passes_the_arguments_that_its_function_takes(function: str, argume
 
 def test_every_private_variable_is_defined_and_used() -> None:
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join(TEXTS.values()))
-    definition = re.compile(r"\b(__?sso_\w+)(?=: |:$)|(?:register|loop_var|key): (__?sso_\w+)", re.MULTILINE)
+    definition = re.compile(r"\b(__?sso_\w+)(?=: |:$)|(?:register|loop_var|index_var|key): (__?sso_\w+)", re.MULTILINE)
     defined = {first or second for first, second in definition.findall(text)}
     used = set(PRIVATE_NAME.findall(definition.sub("", text)))
     in_python = {name for path in (ROOT / "plugins").rglob("*.py") for name in PRIVATE_NAME.findall(path.read_text(encoding="utf-8"))}
