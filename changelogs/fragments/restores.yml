@@ -23,6 +23,8 @@ minor_changes:
   - ssod - ``undelete`` keeps the version's ``updated_at``.
   - ssod - the local copy has the format 2. An upgrade converts the file, and keeps the rows that only it has.
 bugfixes:
+  - ssod - a server that has missed a restore refuses the old database if its host comes back. It accepted writes there, and could become its
+    master, which stopped all other servers. No standby takes over by itself in a database from before ``restore_database.yml``.
   - ssod - a write, or the deletion of an application, no longer erases newer values from the local copies before you have decided.
   - ssod - activating a password no longer erases its only second copy on a plain server.
   - ssod - a write-back keeps a row's time and notes, destroys again what was destroyed, and brings back an application that was created again.

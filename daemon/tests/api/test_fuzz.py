@@ -192,6 +192,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/peer/look", {"selftest": True}),
     ("POST", "/v1/peer/ledger", {"digest": "d", "held_key_ids": ["k"], "wants_secrets": False, "call_back": False}),
     ("POST", "/v1/peer/keyring/borrow", {}),
+    ("POST", "/v1/peer/epoch", {}),
     ("POST", "/v1/peer/copy/keys", {"table": "config", "after": ["app", "a"]}),
     ("POST", "/v1/peer/copy/keep", {"application": "app", "name": "in", "version": 1, "updated_at": 1}),
     ("POST", "/v1/peer/copy/states", {"table": "config", "keys": [["app", "a"]]}),

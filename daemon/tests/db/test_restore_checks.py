@@ -13,10 +13,11 @@ from sqlalchemy import text, update
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.state import EPOCH_INCREASE_AFTER_RESTORE
 from ssod.db import schema as t
 from ssod.db.copy import COPY_BATCH_BYTES, COPY_BATCH_ROWS, read_in_batches
 from ssod.db.engine import create_database_engine
-from ssod.db.refill import EPOCH_INCREASE_AFTER_RESTORE, MAX_EPOCH, Refill, check_dump, epoch_after_restore, refill_database
+from ssod.db.refill import MAX_EPOCH, Refill, check_dump, epoch_after_restore, refill_database
 from ssod.errors import InvalidValue, NoMasterSecret, RestoreRefused
 from ssod.recovery.repository import RecoveryRepository
 from ssod.recovery.service import take_over_restored_database, verify_dump_against_backup

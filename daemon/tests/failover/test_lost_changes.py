@@ -13,7 +13,14 @@ from timeline import Timeline, drain
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.common.ports import LedgerRequest
-from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord, cancel_revocation_record, sign_ledger_records
+from ssod.core.ha.ledger import (
+    LEDGER_KIND_PRUNE,
+    Ledger,
+    LedgerRecord,
+    LedgerRevocation,
+    cancel_revocation_record,
+    sign_ledger_records,
+)
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import Certificate
@@ -234,7 +241,9 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         await timeline.settle()
         timeline.stop("m1")
         timeline.restore_database(night)
+        world.network.isolated.add("m2")
         await timeline.promote(await timeline.start("m2"))
+        world.network.isolated.clear()
         await timeline.poll(m3)
         m3.node.configure(m3.node.settings._replace(promotion=PromotionPolicy(is_automatic=True)))
         await m3.auto_takeover.check_master()
@@ -244,6 +253,18 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         timeline.stop("m2")
         await m3.repair.repair(ADMIN, dry_run=False)
         assert (m3.node.mastership, [each.name for each in m3.servers.all()]) == ("active", ["m1", "m3"])
+
+    run(scenario)
+
+
+def test_master_keeps_its_database_if_another_server_has_missed_its_cancelled_revocation(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await Timeline(world).begin("m1", "s1")
+        revocation = LedgerRevocation("m1", "m1", "1", JOB.expires_at, START_TIME)
+        s1.ha.ledger_store.merge(Ledger(m1.node.environment_id, revocations=(revocation,)))
+        m1.ha.ledger_store.merge(Ledger(m1.node.environment_id, records=(cancel_revocation_record(revocation),)))
+        await m1.ha.node_sync.check_database()
+        assert ("m1" in s1.revocation_list.revoked_keys, m1.node.state.database_error) == (True, None)
 
     run(scenario)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import sqlite3
 import subprocess
 from collections.abc import Callable
@@ -98,6 +99,60 @@ def test_database_with_data_is_replaced_only_after_it_is_saved(fleet: Callable[.
         assert ssoctl("database", "repair", "--newer-rows", "keep", server=m1).returncode == 0
         wait_for_password(s1, password)
         wait_for(lambda: s1.status()["can_encrypt"], "s1 encrypts again")
+
+
+@pytest.mark.parametrize(
+    ("absent", "is_frozen"),
+    [(["m1"], False), (["m3"], False), (["m1", "m3", "s1"], True)],
+    ids=["master boots", "standby boots without its master", "site was only cut off"],
+)
+def test_servers_that_have_missed_a_restore_refuse_the_old_database(
+    fleet: Callable[..., Fleet], postgres: Postgres, absent: list[str], is_frozen: bool
+) -> None:
+    servers = fleet(*sorted({"m1", "m2", *absent}), url=postgres.url(), prepare=with_snapshots())
+    m2, dump, new_database = servers["m2"], saved_dump(servers["m1"]), f'url = "{postgres.url()}"'
+    returning = [servers[name] for name in absent]
+    for server in returning:
+        wait_for_password(server, "saved")
+    for server in servers.servers:
+        server.send(signal.SIGSTOP) if is_frozen and server in returning else server.stop()
+    m2.configure("database", new_database)
+    assert restore(m2, dump).returncode == 0
+    m2.start().ok("POST", "/v1/master/activate", {})
+    set_password(m2, "later")
+    epoch = m2.status()["epoch"]
+
+    for server in returning:
+        server.send(signal.SIGCONT) if is_frozen else server.start()
+    for server in returning:
+        assert server.name == "m1" or server.call("POST", "/v1/master/activate", {})[0] != 200
+        wait_for(lambda server=server: "m2 uses another one" in str(server.ok("GET", "/v1/status")["database"]), "it is noticed")
+        assert server.exchange("GET", VALUE)[0].getheader("holdfast-provisional")
+        assert "site.yml" in server.refused("DELETE", "/v1/applications/app/config/database")["next"]
+        assert server.refused("POST", "/v1/master/repair", {})["type"] == "database-unavailable"
+        shown = ssoctl("status", server=server).stdout
+        assert ("site.yml" in shown, "repair" in shown) == (True, False), shown
+    assert (m2.status()["mastership"], m2.status()["epoch"]) == ("active", epoch)
+
+    returning[0].stop()
+    returning[0].configure("database", new_database)
+    wait_for_password(returning[0].start(), "later")
+
+
+def test_removed_master_that_returns_with_its_database_serves_nothing(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+    servers = fleet("m1", "m2", url=postgres.url(), prepare=with_snapshots())
+    m1, m2 = servers.servers
+    dump = saved_dump(m1)
+    servers.stop()
+    m2.configure("database", f'url = "{postgres.url()}"')
+    assert restore(m2, dump).returncode == 0
+    m2.start().ok("POST", "/v1/master/activate", {})
+    m2.ok("DELETE", "/v1/servers/m1")
+    m1.start()
+    wait_for(lambda: "this server was removed" in str(m1.ok("GET", "/v1/status")["database"]), "it is noticed")
+    assert m1.call("PUT", VALUE.partition("?")[0], {"properties": {"password": "lost"}})[0] == 503
+    wait_for(lambda: m1.call("GET", VALUE)[0] == 503 and not m1.status()["can_encrypt"], "m1 serves nothing")
+    assert m2.status()["can_encrypt"]
 
 
 def test_damaged_database_is_saved_with_all_its_rows(fleet: Callable[..., Fleet], postgres: Postgres) -> None:

@@ -23,7 +23,7 @@ from sqlalchemy import create_engine, text
 from waiting import wait_for
 
 from ssod.core.crypto.shares import split_into_shares
-from ssod.db.refill import EPOCH_INCREASE_AFTER_RESTORE
+from ssod.core.ha.state import EPOCH_INCREASE_AFTER_RESTORE
 
 CONFIGS = 5
 PASSWORD = "the password that nobody prints"

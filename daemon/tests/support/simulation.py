@@ -62,7 +62,7 @@ from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
-from ssod.schemas.peers import PeerLook
+from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SealedCopy
@@ -281,6 +281,12 @@ class PeerLink:
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         return await self._network.fetch_ledger(self._name, server, request)
 
+    async def read_epoch(self, server: ServerRecord, timeout: float) -> DatabaseEpoch:
+        try:
+            return await self._network.reach(self._name, server).repair.read_epoch()
+        except SsodError as error:
+            raise PeerFailed(error.detail) from None
+
     async def borrow_keyring(self, server: ServerRecord, timeout: float) -> tuple[Ledger, Keyring]:
         try:
             await self._network.reach(self._name, server).lender.merge_ledgers()
@@ -328,6 +334,7 @@ class Host(Services):
         self.node = Node(
             state, NodeSettings(self.mandate, standby), world.clock, self.log_messages.append, self.audit, lambda: True
         )
+        self.node.certificate.set_key(name)
         self.node.rights.set_checked(world.checks_rights)
         self.cache = (
             SealedCache(self.node, self.sealed, self.executor, self.warnings.append, cache_max_age) if cache_max_age else None

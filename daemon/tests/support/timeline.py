@@ -91,6 +91,7 @@ class Timeline:
         await host.rights_monitor.apply_news()
         await host.policy.reload()
         await host.ha.ledger_sync.retry_if_incomplete()
+        await host.ha.node_sync.check_database()
         await drain()
 
     async def settle(self) -> None:

@@ -102,6 +102,13 @@ def test_dead_server_is_removed_and_revoked(env: Environment, loss: Loss) -> Non
     assert env.host("second").file("/etc/postgresql/tls/revoked.crl").exists
 
 
+def test_lost_host_that_returns_refuses_its_old_database(env: Environment, loss: Loss) -> None:
+    env.power("on", "first")
+    wait_for(lambda: "database is outdated" in env.ssh("first", "COLUMNS=400 ssoctl status", check=False), "first learns of its removal")
+    env.wait_until_healthy(["second", "standby", "plain"])
+    env.power("off", "first")
+
+
 def test_site_has_nothing_left_to_do(env: Environment, loss: Loss) -> None:
     with env.using(inventories=loss.inventories):
         assert env.run_playbook("site").changes == []

@@ -19,7 +19,7 @@ from ssod.db.signing.signer import RowSigner
 from ssod.errors import DatabaseUnavailable
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.master import MastershipManagedBy
-from ssod.schemas.peers import PeerLook
+from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 
 T = TypeVar("T")
@@ -199,6 +199,9 @@ class Peers(Protocol):
 
     async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Ask another server for its state. Raises PeerFailed."""
+
+    async def read_epoch(self, server: ServerRecord, timeout: float) -> DatabaseEpoch:
+        """Let another server read its database. Raises PeerFailed."""
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         """Ask another server for its ledger. The answer has its keyring too, if this server lacks a secret. Raises PeerFailed."""

@@ -63,6 +63,8 @@ class ChangeDispatcher:
             self._reachable.set()
         else:
             self._reachable.clear()
+            if self._database.is_outdated:  # its silence does not show that a value is current
+                self._disconnected.set()
 
     async def _wait_before_retry(self) -> None:
         """Wait before the next attempt. While the database is lost, only DatabasePoller tries to connect, because each attempt
@@ -72,6 +74,9 @@ class ChangeDispatcher:
         await self._reachable.wait()
 
     async def listen(self) -> None:
+        if self._database.is_outdated:
+            await self._wait_before_retry()
+            return
         try:
             listener = await self._executor(open_change_listener, self._database)
         except DatabaseUnavailable:

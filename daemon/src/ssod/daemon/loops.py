@@ -20,6 +20,8 @@ from ssod.system.tasks import BackgroundLoop, repeat_every, repeat_forever
 
 # Seconds between two checks whether this server must ask others for their ledgers.
 LEDGER_SYNC_INTERVAL = 1.0
+# Seconds between two checks whether the other servers use a newer database.
+DATABASE_CHECK_INTERVAL = 5.0
 # Seconds between two checks whether the cluster lets this server act as the master. Without a cluster, the checks are rare.
 # They still run, because a reload of the configuration may add a cluster.
 MANDATE_CHECK_INTERVAL = 0.25
@@ -73,6 +75,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(lambda: auto_takeover.check_interval, auto_takeover.check_master)
     yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
+    yield repeat_every(DATABASE_CHECK_INTERVAL, ha.node_sync.check_database)
     yield repeat_every(RIGHTS_CHECK_INTERVAL, rights.check_in_background)
     yield repeat_every(lambda: expiry.pause, expiry.expire_batch)
     yield repeat_every(CLOCK_CHECK_INTERVAL, server.services.future_times.move_back)

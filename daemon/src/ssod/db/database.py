@@ -11,6 +11,7 @@ from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalErr
 from sqlalchemy.pool import ConnectionPoolEntry
 
 from ssod.core.ha.lease import DaemonInstance
+from ssod.core.ha.newer_database import PeerEpoch, outdated_database_error
 from ssod.core.ha.own_environment import foreign_database_error
 from ssod.db import schema as t
 from ssod.db.changes import TransactionChanges, collect_announced_changes
@@ -63,6 +64,7 @@ class Database:
         self._own_environments: Callable[[], frozenset[str]] = frozenset
         # After an error or a new connection, this may be another database than before.
         self._may_be_replaced = True
+        self.newer: PeerEpoch | None = None
         # A synchronous replica has all commits before this time of the monotonic clock.
         self._confirmed_at = float("-inf")
         if self.dialect_name == "postgresql":
@@ -86,6 +88,20 @@ class Database:
         self._may_be_replaced = error is not None
         if error is not None:
             raise error
+
+    def refuse_if_older(self, newer: PeerEpoch | None) -> None:
+        """Refuse every transaction until the database has the epoch that another server has read. None ends that."""
+        self.newer = newer
+
+    @property
+    def is_outdated(self) -> bool:
+        return self.newer is not None
+
+    def _require_epoch(self, newer: PeerEpoch, found: int) -> None:
+        if found < newer.epoch:
+            raise outdated_database_error(found, newer)
+        if self.newer is newer:
+            self.newer = None
 
     def subscribe_to_commits(self, subscriber: Callable[[TransactionChanges], object]) -> None:
         """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
@@ -183,6 +199,8 @@ class Database:
                     cancelled_waits = connection.info[_CANCELLED_WAITS_INFO_KEY] = list[str]()
                     if self._may_be_replaced and self._own_environments():
                         self.require_own_environment(connection.scalar(select(t.environment.c.id)))
+                    if (newer := self.newer) is not None:
+                        self._require_epoch(newer, connection.scalar(select(t.environment.c.epoch)) or 0)
                     yield connection
                     # The commit can succeed even if its answer is lost, so pass on the changes and the withdrawals.
                     announced, is_committing = pending, True

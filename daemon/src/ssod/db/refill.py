@@ -12,6 +12,7 @@ from sqlalchemy.exc import OperationalError
 
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.own_environment import match_ledgers
+from ssod.core.ha.state import EPOCH_INCREASE_AFTER_RESTORE
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc, read_database_clock
@@ -29,10 +30,6 @@ _DROP_FUNCTIONS = "DROP FUNCTION IF EXISTS ssod_note_roster, ssod_note_epoch"
 # Each attempt to lock the tables ends before PostgreSQL looks for a deadlock with a server's transaction.
 LOCK_ATTEMPT_MILLISECONDS = 500
 LOCK_TIMEOUT_SECONDS = 60.0
-# The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
-# often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
-# After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
-EPOCH_INCREASE_AFTER_RESTORE = 1_000_000
 MAX_EPOCH = 2**31 - 1
 
 

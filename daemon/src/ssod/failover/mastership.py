@@ -52,6 +52,7 @@ class DeactivationResult(NamedTuple):
 class MastershipService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: MastershipRepository, eligibility: MasterEligibilityChecker) -> None:
         super().__init__(context)
+        self._database_check = context.ha.database_check
         self._heartbeat = context.ha.heartbeat
         self._keyring_store = context.ha.keyring_store
         self._lease = context.ha.lease
@@ -157,7 +158,10 @@ class MastershipService(ServiceBase):
             return environment
         await self._ledger_sync.pull_before_mastership(environment.master)
         # Read again even if another task has asked them already. That task may be about to resume this server's mastership.
-        return await self._node_sync.sync_and_wait()
+        environment = await self._node_sync.sync_and_wait()
+        if environment is not None and await self._database_check.check_before_activation():
+            return await self._node_sync.sync_and_wait()
+        return environment
 
     @contextmanager
     def _mark_activating(self) -> Iterator[None]:

@@ -9,6 +9,7 @@ from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
 from ssod.core.newest import NewerRowsChoice, end_losses, next_generation
 from ssod.db.clock import to_microseconds
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
@@ -17,6 +18,7 @@ from ssod.local_copy.write_back import WriteBackService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
 from ssod.schemas.local_copy import NewerRows
+from ssod.schemas.peers import DatabaseEpoch
 
 # How long to wait until the other servers have read the repaired database (seconds).
 REPAIR_NOTICE_TIMEOUT = 2.0
@@ -74,6 +76,12 @@ class RepairService(ServiceBase):
         self._copy = context.copy
         self._copies = copies
         self._accept_restore = accept_restore
+        self._environment = EnvironmentRepository(context.database)
+
+    async def read_epoch(self) -> DatabaseEpoch:
+        """For a server that compares its database with this one. An earlier read could be from before a rollback."""
+        environment = await self._executor(self._environment.read)
+        return DatabaseEpoch(environment.id, environment.epoch)
 
     async def repair(self, call: Call, *, dry_run: bool, newer_rows: NewerRowsChoice | None = None) -> RepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.

@@ -6,7 +6,7 @@ import msgspec
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.api.handler import Request
-from ssod.api.requests import LedgerBody, RepairBody
+from ssod.api.requests import Empty, LedgerBody, RepairBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route
 from ssod.common.ports import LedgerRequest
@@ -14,7 +14,7 @@ from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirm
 from ssod.failover.repair import RepairService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas.peers import Keyring, PeerLedger
+from ssod.schemas.peers import DatabaseEpoch, Keyring, PeerLedger
 from ssod.schemas.repair import Repaired
 
 
@@ -57,3 +57,9 @@ class RepairRoutes(ServiceBase, RouteGroup):
         ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)
         # The keyring encodes itself, so that its secrets are never put into a struct.
         return PeerLedger(ledger, cast("Keyring", msgspec.Raw(keyring.to_document())) if keyring is not None else None)
+
+    @route("POST", "/v1/peer/epoch", "Read the epoch in the database of this server", ENROLLED_SERVERS_ONLY, body=Empty)
+    async def epoch(self, request: Request) -> DatabaseEpoch:
+        await self._peer_auth.authenticate(request)
+        request.decode_body(Empty)
+        return await self._repair.read_epoch()

@@ -27,6 +27,7 @@ class OwnCertificate:
         """Use a new certificate. `loaded` is the content of the `files`."""
         self._files = files
         self.loaded = loaded
+        self._node.certificate.set_key(loaded.identity.key)
         self._node.certificate.set_expiry(*loaded.identity.expiry)
 
     @property

@@ -28,7 +28,7 @@ from ssod.node.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
-from ssod.schemas.peers import PeerLook
+from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
 
@@ -192,6 +192,9 @@ class PeerClient:
     async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Raises PeerFailed."""
         return await self._ask(server, "/v1/peer/look", timeout, {"selftest": selftest}, PeerLook)
+
+    async def read_epoch(self, server: ServerRecord, timeout: float) -> DatabaseEpoch:
+        return await self._ask(server, "/v1/peer/epoch", timeout, {}, DatabaseEpoch)
 
     async def _ask(self, server: ServerRecord, path: str, timeout: float, body: object, answer: type[Answer]) -> Answer:
         try:

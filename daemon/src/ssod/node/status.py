@@ -41,10 +41,14 @@ class MemoryStatus:
 
 
 class CertificateStatus:
+    key = ""  # as a revocation names it
     expires_at: datetime | None = None
     expiring_ca: str | None = None  # set if `expires_at` is that of a CA above the certificate, which expires earlier
     removal_message: str | None = None  # set if the certificate is revoked: this server was removed from the environment
     renewal_problem: str | None = None  # set if a certificate of the user's own CA was not renewed
+
+    def set_key(self, key: str) -> None:
+        self.key = key
 
     def set_expiry(self, expires_at: datetime, ca_name: str | None = None) -> None:
         self.expires_at, self.expiring_ca = expires_at, ca_name

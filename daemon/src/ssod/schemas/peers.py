@@ -59,3 +59,10 @@ class Keyring(ApiAnswer, frozen=True):
 class PeerLedger(ApiAnswer, frozen=True):
     ledger: Ledger
     keyring: Keyring | None
+
+
+class DatabaseEpoch(ApiAnswer, frozen=True):
+    """What a server has just read in its SSO database."""
+
+    environment: str
+    epoch: int

@@ -77,6 +77,7 @@ def test_standby_takes_over_from_a_silent_master() -> None:
         ({}, {"master": None}, WATCHED_SECONDS, "no server is the master"),
         ({}, {"master": "m2"}, WATCHED_SECONDS, "m2 is the master itself"),
         ({}, {"newest_epoch": 4, "newest_master": None}, WATCHED_SECONDS, "somebody deactivated it"),
+        ({}, {"newest_epoch": 1_000_001, "newest_master": "m1"}, WATCHED_SECONDS, "from before a restore"),
         ({"problems": ("its disk is full",)}, {}, WATCHED_SECONDS, "its disk is full"),
         (
             {},

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from ssod.core.ha.state import Attachment, Mastership, ServerHaState
+from ssod.core.ha.state import Attachment, Mastership, ServerHaState, is_from_before_restore
 from ssod.core.ha.takeover import TAKEOVER_OVERDUE_SECONDS, PromotionPolicy
 
 HINT_RENEW_CERTIFICATE = "run site.yml, or renew_certificates.yml"
@@ -14,6 +14,10 @@ HINT_STOP_DUPLICATE_SERVER = (
 # The next step after somebody has restored an older copy of the database. Servers ignore the master in this copy, because they know
 # of a later change of the master (a higher epoch). The promotion sets an epoch that is higher than all earlier ones.
 HINT_PROMOTE_AFTER_RESTORE = "make one server the master of the restored database: run promote_master.yml -e sso_new_master=HOST"
+HINT_MISSED_RESTORE = (
+    "this database is from before a restore. If the restore has moved it, run site.yml. If you went back on purpose, run"
+    " promote_master.yml -e sso_new_master=HOST"
+)
 HINT_FIX_DATABASE = "bring the database back; this server recovers by itself within seconds"
 HINT_START_STANDBY = "start a standby or the master: this server then gets the keyring, and serves from its local copy"
 DATABASE_LOST_RUNBOOK = "docs/runbooks/database-lost.md"
@@ -84,6 +88,7 @@ def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> 
         (facts.renewal_hint is not None, facts.renewal_hint or ""),
         (facts.could_borrow_keyring, HINT_START_STANDBY),
         (state.database_error is not None, state.database_hint or HINT_FIX_DATABASE),
+        (state.older_epoch is not None and is_from_before_restore(state.older_epoch, state.epoch), HINT_MISSED_RESTORE),
         (state.older_epoch is not None, HINT_WAIT_FOR_TAKEOVER if takes_over else HINT_PROMOTE_AFTER_RESTORE),
         (state.mastership is not Mastership.PASSIVE, HINT_FIX_DATABASE),  # its confirmation is late, and no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, HINT_WAIT_FOR_STARTUP),

@@ -22,6 +22,11 @@ DETACH_GRACE_SECONDS = 15.0
 # (seconds). This is longer than MASTER_LEASE_SECONDS, because the next master may have to wait that long before it can act.
 MAX_HANDOVER_SECONDS = 10.0
 
+# The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
+# often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
+# After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
+EPOCH_INCREASE_AFTER_RESTORE = 1_000_000
+
 
 class Attachment(StrEnum):
     STARTING = "starting"
@@ -121,3 +126,8 @@ def mastership_at(state: ServerHaState, now: float) -> Mastership:
     if state.mastership is Mastership.ACTIVE and not may_act_as_master(state, now):
         return Mastership.UNCONFIRMED
     return state.mastership
+
+
+def is_from_before_restore(epoch: int, newest_epoch: int) -> bool:
+    """Whether `ssoctl database restore` has run between these two epochs."""
+    return newest_epoch - epoch >= EPOCH_INCREASE_AFTER_RESTORE // 2  # the old database may have had further masters

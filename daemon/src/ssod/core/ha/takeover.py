@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ssod.core.ha.lease import MasterLeaseHolder
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
-from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, is_from_before_restore
 
 # The standbys take over in a fixed order. Each one waits this much longer than the one before it (seconds).
 TAKEOVER_STAGGER_SECONDS = 2.0
@@ -190,6 +190,8 @@ def global_takeover_blockers(state: TakeoverState) -> list[str]:
     blockers = [describe_takeover_pause(each) for each in active_takeover_pauses(state.pauses, state.now)]
     if (state.newest_master if state.is_rolled_back else state.master) is None:
         blockers.append("no server is the master, because none was activated yet or somebody deactivated it: activate one by hand")
+    if is_from_before_restore(state.epoch, state.newest_epoch):
+        blockers.append("the SSO database is from before a restore, and other servers may use the restored one")
     return blockers
 
 

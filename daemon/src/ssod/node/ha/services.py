@@ -8,6 +8,7 @@ from ssod.common.ports import AuditLogStatus, Peers
 from ssod.db.database import Database
 from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
+from ssod.node.ha.database_check import DatabaseCheck
 from ssod.node.ha.followers import FollowerTracker
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.keyring_fetcher import KeyringFetcher
@@ -47,6 +48,7 @@ class HaServices:
         self.lease = MasterLease(node, self.mastership_repository, keyring_store, executor, warn, self.notifier)
         self.heartbeat = Heartbeat(node, self.servers, audit, executor, warn, ports.record_certificate)
         self.ledger_sync = LedgerSync(node, ledger_store, keyring_store, peers, self._sync_and_wait)
+        self.database_check = DatabaseCheck(node, ports.database, peers, self.followers)
         self.node_sync = DatabaseSync(
             node,
             lambda roster: executor(self.sync_repository.read_with_servers, roster),
@@ -54,6 +56,7 @@ class HaServices:
             self.ledger_sync,
             self.lease,
             self.heartbeat,
+            self.database_check,
         )
         self.fetcher = KeyringFetcher(node, peers, keyring_store, self.ledger_sync, self.node_sync, self.heartbeat)
 

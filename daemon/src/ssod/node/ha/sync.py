@@ -5,10 +5,12 @@ from collections.abc import Awaitable, Callable
 
 from ssod.core.ha.events import DatabaseRead, HigherEpochInLedger, ResumeMastership
 from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.newer_database import DatabaseOutdated
 from ssod.core.ha.state import Instant, Mastership
 from ssod.db.database import TableLocked
 from ssod.db.records import Environment, EnvironmentRead
 from ssod.errors import DatabaseUnavailable
+from ssod.node.ha.database_check import DatabaseCheck
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.ledger_sync import LedgerSync
 from ssod.node.ha.master_lease import MasterLease
@@ -21,7 +23,7 @@ MAX_DATABASE_VIEW_AGE = 0.5
 
 
 class DatabaseSync:
-    def __init__(
+    def __init__(  # noqa: PLR0913  each read goes to all of these
         self,
         node: Node,
         read_database: Callable[[str | None], Awaitable[EnvironmentRead]],
@@ -29,6 +31,7 @@ class DatabaseSync:
         ledger_sync: LedgerSync,
         lease: MasterLease,
         heartbeat: Heartbeat,
+        database_check: DatabaseCheck,
     ) -> None:
         self._node = node
         self._read_database = read_database
@@ -36,6 +39,7 @@ class DatabaseSync:
         self._ledger_sync = ledger_sync
         self._lease = lease
         self._heartbeat = heartbeat
+        self._database_check = database_check
         self._shared_reads: dict[bool, asyncio.Task[Environment | None]] = {}
         self._had_mandate = node.has_mandate
         self._applying = InFlightCounter()
@@ -70,6 +74,9 @@ class DatabaseSync:
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
                 return view.environment  # a table is locked, but the mastership is confirmed, so the master continues
+            if isinstance(error, DatabaseOutdated):
+                await self._applying.wait_idle()
+                view.set_lost_changes(view.lost_changes._replace(losses=(), undoes_rotation=False))  # nobody must repair it
             if view.reads.accept_if_newest(number):
                 node.record_database_error(error)
                 view.clear_environment()
@@ -88,6 +95,9 @@ class DatabaseSync:
         with self._applying.track():
             must_prepare = await self._apply_read(read, started, ledger_before)
             await self._keyring_store.update_backup_flag()
+            may_be_outdated = await self._database_check.check_new_rollback()
+        if may_be_outdated:
+            return await self.sync()
         if must_prepare:
             await self._ledger_sync.pull_before_mastership()
             return await self.sync()
@@ -104,6 +114,11 @@ class DatabaseSync:
         if environment is not None:
             await self._applying.wait_idle()
         return environment
+
+    async def check_database(self) -> None:
+        """Call this regularly. It finds out whether the other servers use a newer database."""
+        if await self._database_check.check_if_in_doubt():
+            await self.sync()
 
     async def _apply_read(self, read: EnvironmentRead, started: Instant, ledger_before: Ledger) -> bool:
         """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
