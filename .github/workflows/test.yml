@@ -31,14 +31,14 @@ jobs:
           name: ${{ matrix.name }}
           arguments: ${{ matrix.arguments }}
 
-  versions:
+  parts:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        part: [pythons, databases, rclone]
+        part: [slow-daemon, slow-collection, package, model, pythons, databases, rclone]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
@@ -56,7 +56,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Every scenario that `scripts/test ci` does not run.
+        # Every scenario that neither `scripts/test ci` nor `package` runs.
         scenario: [acme, clients, cluster, cluster_members, database_pair, distributions, hosts, interrupted, interrupted_member,
                    lost_database, monitoring, patroni, restore,
                    runner, servers, snapshots, store, upgrade]

@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-IN_CI = ["default", "standby_promotion", "database_cluster"]
+IN_CI = ["standby_promotion", "database_cluster"]
 
 
 def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
@@ -19,4 +19,5 @@ def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
     workflow = yaml.safe_load((PROJECT / ".github/workflows/test.yml").read_text())
     nightly = workflow["jobs"]["nightly"]["strategy"]["matrix"]["scenario"]
     scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml") if not file.parent.is_symlink()]
-    assert sorted(nightly + IN_CI) == sorted(scenarios)
+    assert "package" in workflow["jobs"]["parts"]["strategy"]["matrix"]["part"], "it runs the scenario default"
+    assert sorted([*nightly, *IN_CI, "default"]) == sorted(scenarios)
