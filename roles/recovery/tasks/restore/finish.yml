@@ -40,10 +40,16 @@
     may_be_down: true
     caller: "{{ sso_operator }}"
   register: __sso_connected
-  failed_when: false  # a new host may have no ssod yet. The task still fails after its last retry
+  failed_when: false  # the next task reports it, and a new host may have no ssod yet
   until: __sso_connected.database.reachable | default(true)
   retries: 30
   delay: 1
+
+- name: Fail if a server that answers does not reach the database
+  holdfast.sso.refuse:
+    heading: the SSO database is restored, but {{ inventory_hostname }} serves old values. See `ssoctl status` there, and run this again
+    reasons: it does not reach the database
+  when: not __sso_connected.database.reachable | default(true)
 
 - name: Fail if a server that answers cannot encrypt and decrypt
   holdfast.sso.refuse:
