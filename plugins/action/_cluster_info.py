@@ -6,8 +6,17 @@
 
 from __future__ import annotations
 
+import time
+import typing as t
+
 from ansible_collections.holdfast.sso.plugins.action import server_info
 
 
 class ActionModule(server_info.ActionModule):
     """Has the same options and results as the module."""
+
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result = super().run(tmp, task_vars)
+        if "member" in result:  # a login and the start of a module can take seconds, but the way back does not
+            result["member"]["clock"] = round(result["member"]["clock"] - time.time())
+        return result

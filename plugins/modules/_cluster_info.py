@@ -31,10 +31,6 @@ options:
     type: list
     elements: str
     default: []
-  now:
-    description: The control node's time, in seconds since 1970.
-    type: int
-    default: 0
 """
 
 EXAMPLES = r"""
@@ -66,7 +62,6 @@ SPEC: dict[str, t.Any] = {
     "may_be_down": {"type": "bool", "default": False},
     "addresses": {"type": "list", "elements": "str", "default": []},
     "probed": {"type": "list", "elements": "str", "default": []},
-    "now": {"type": "int", "default": 0},
 }
 CONFIG = "/etc/corosync/corosync.conf"
 MARKER = "# A cluster of holdfast.sso."
@@ -123,7 +118,7 @@ def read_pacemaker(readings: failover.Readings) -> dict[str, t.Any]:
 
 
 def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    clock, config, cib = int(time.time()) - params["now"], read_text(CONFIG), read_text("/var/lib/pacemaker/cib/cib.xml")
+    config, cib = read_text(CONFIG), read_text("/var/lib/pacemaker/cib/cib.xml")
     author, readings = find_author(config), failover.take_readings()
     config = config if author == "ours" else ""  # a file of others may contain their key
     addresses = {name: node["address"] for name, node in parse_nodes(config).items()}
@@ -133,7 +128,6 @@ def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         "config": config,
         "has_resources": "<primitive " in cib or "<bundle " in cib,
         "given_up": read_text("/etc/corosync/holdfast-rebuild"),
-        "clock": clock,
         "loaded": loaded,
         "joined": joined,
         "is_quorate": failover.is_quorate(readings.quorum),
@@ -144,6 +138,7 @@ def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         "database": json.loads(read_text("/etc/holdfast/sso-database.json") or "{}"),
         "data": {each.data_directory: read_data(each.data_directory) for each in parse_clusters(failover.run_tool("pg_lsclusters", "--no-header"))},
         **read_pacemaker(readings),
+        "clock": time.time(),  # last, because the action plugin subtracts the time at which the result arrives
     }
 
 

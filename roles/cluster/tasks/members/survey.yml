@@ -5,7 +5,6 @@
     may_be_down: true
     addresses: "{{ '_cluster.members.link_addresses' | holdfast.sso._decide(names=_sso_members, hostvars=hostvars) }}"
     probed: "{{ _sso_lost_members | default([]) }}"
-    now: "{{ now().timestamp() | int }}"
   delegate_to: "{{ item }}"
   loop: "{{ (_sso_members + _sso_also_asked | default([]) | select('in', groups['all']) | list) | unique }}"
   run_once: true
