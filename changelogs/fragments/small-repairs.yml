@@ -9,3 +9,5 @@ bugfixes:
   - playbooks - no longer check your own variable because another playbook uses its name, such as ``sso_test`` or ``sso_config``.
   - ssoctl - ``mapping destroy`` names the other versions with the same password, as ``config destroy`` does.
   - ssoctl - ``config get`` fails if all values of the configuration have vanished from the database.
+  - ssod - a request no longer ends with 500 after somebody has changed the type of a column in PostgreSQL.
+  - cluster - a slow login no longer counts as a difference between the members' clocks.

@@ -108,3 +108,12 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
     own_postgres.execute("ALTER SYSTEM RESET synchronous_standby_names")
     own_postgres.execute("SELECT pg_reload_conf()")
     assert not any(m1.ok("PUT", f"{PATH}/db", {"properties": {"password": "new"}})["changes"].values())
+
+
+def test_altered_column_is_no_internal_error(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+    servers = fleet("m1", url=postgres.url())
+    for number in range(30):  # the driver prepares a statement after some uses
+        write(servers["m1"], f"before{number}", "p")
+    postgres.execute("ALTER TABLE config ALTER COLUMN version TYPE bigint", servers.url.partition("@/")[2].partition("?")[0])
+    answers = [servers["m1"].call("PUT", f"{PATH}/after{number}", {"properties": {"password": "p"}})[0] for number in range(5)]
+    assert answers in ([200] * 5, [503] + [200] * 4)

@@ -18,12 +18,18 @@ from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
 from ssod.db.engine.pool import ConnectionPool
-from ssod.db.error_advice import database_error_next_step, describe_database_error, find_wrong_statement_error, is_full
+from ssod.db.error_advice import (
+    database_error_next_step,
+    describe_database_error,
+    find_wrong_statement_error,
+    has_outdated_plan,
+    is_full,
+)
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
-from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
+from ssod.errors import DatabaseUnavailable, InvalidValue, SsodError, VersionConflict
 
 _CANCELLED_WAITS_INFO_KEY = "holdfast cancelled waits"
 
@@ -227,9 +233,14 @@ class Database:
                 "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
             ) from None
         except SQLAlchemyError as error:
-            raise find_wrong_statement_error(error) or self._handle_failure(error) from None
+            raise self._handle_failure(error) from None
 
-    def _handle_failure(self, error: SQLAlchemyError) -> DatabaseUnavailable:
+    def _handle_failure(self, error: SQLAlchemyError) -> SsodError:
+        if has_outdated_plan(error):
+            self.replace_connections()  # each one has prepared its own statements
+            return ConnectionLost("a table of the SSO database was altered", next_step="repeat this")
+        if (wrong_statement := find_wrong_statement_error(error)) is not None:
+            return wrong_statement
         if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not is_full(error):
             self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
         if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:

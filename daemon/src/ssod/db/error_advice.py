@@ -78,6 +78,12 @@ def find_database_error_advice(error: SQLAlchemyError) -> str | None:
     )
 
 
+def has_outdated_plan(error: SQLAlchemyError) -> bool:
+    """Whether the type of a column has changed since the statement was prepared. The message may be translated."""
+    diagnosis = getattr(getattr(error, "orig", None), "diag", None)
+    return diagnosis is not None and diagnosis.source_function == "RevalidateCachedQuery"
+
+
 def is_full(error: SQLAlchemyError) -> bool:
     """Whether the database works, but takes no further connection."""
     return any(each in describe_database_error(error) for each in _FULL_DATABASE_ADVICE)
