@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from itertools import product
 
 import pytest
 from history_fixtures import FIELDS, OWNER, USER, caller, config, define, now, roll_back, write
@@ -13,6 +14,7 @@ from ssod.applications.config_routes import encode_config_answer
 from ssod.core.generation import GenerationRule
 from ssod.core.newest import MAX_NAMED_LOSSES, Decisions
 from ssod.core.rights import RowId
+from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
 from ssod.errors import ConfigNotFound, RowNotTrusted, VersionConflict
 from ssod.schemas.applications import Field
@@ -219,8 +221,9 @@ def test_server_that_lacks_a_lost_row_builds_only_on_the_other_rows(on_site: OnS
             with pytest.raises(RowNotTrusted):
                 await write(late, "db", {"password": "old", "host": "h"}, **options)
             await write(late, "other", {"password": "old"}, **options)
-        with pytest.raises(RowNotTrusted):
-            await write(late, "made", {"host": "h"}, if_version=0)
+        for creation, dry_run in product((WriteOptions(if_version=0), WriteOptions(merge=True)), (True, False)):
+            with pytest.raises(RowNotTrusted):
+                await late.config_writer.put(OWNER, "store", "made", {"host": "h"}, creation, dry_run=dry_run)
         answers = [await late.configs.get(USER, "store", each, reveal=True) for each in ("db", "other")]
         assert [each.cached_at is not None for each in answers] == [True, False]
         await write(m1, "db", {"password": "new", "host": "h"}, if_version=2)

@@ -16,7 +16,15 @@ from ssod.db.clock import as_utc
 from ssod.db.config_notes import parse_notes
 from ssod.db.database import Database, Repository
 from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
-from ssod.db.entry_writer import EntryWrite, WrittenEntry, delete_entries, refuse_to_generate_if_deleted, write_entries
+from ssod.db.entry_writer import (
+    EntryWrite,
+    WriteOptions,
+    WrittenEntry,
+    delete_entries,
+    refuse_to_generate_if_deleted,
+    refuse_to_hide_newer,
+    write_entries,
+)
 from ssod.db.history import EntryKey, read_newest_versions
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
 from ssod.db.signing.signer import RowSigner
@@ -155,13 +163,14 @@ class ConfigRepository(Repository):
 
         return [open_config(found.get(key), newer.get(rows[key])) for key in keys]
 
-    def refuse_to_generate_if_deleted(self, application: Application, name: str) -> None:
-        """What `put_configs` would check. Raises ConfigDeleted."""
+    def check_creation(self, application: Application, name: str, options: WriteOptions) -> None:
+        """What `put_configs` would check for a configuration that the database lacks. Raises ConfigDeleted, RowNotTrusted."""
         key = application.name, name
         with self._database.read_only_connection() as connection:
-            if connection.signer.recall(connection, CONFIGS, {RowId(CONFIGS.name, key): None}):
-                raise newer_row_error(RowId(CONFIGS.name, key))
-            refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
+            signer, row = connection.signer, RowId(CONFIGS.name, key)
+            refuse_to_hide_newer(signer, row, options, signer.recall(connection, CONFIGS, {row: None}).get(row))
+            if options.generate:
+                refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
 
     def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:
         """Store all of them, or none. Raises the errors of `write_entries`."""

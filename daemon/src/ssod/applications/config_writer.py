@@ -77,8 +77,8 @@ class ConfigWriter(ServiceBase):
             require_expected_version(f"configuration {subject}", version, options.if_version)
         changes = self._compare(permit, before, plaintexts, values, options)
         new_dates = self._compare_dates(before, changes, options) if options.dates else []
-        if dry_run and before is None and options.generate:
-            await self._executor(self._repository.refuse_to_generate_if_deleted, application, name)
+        if dry_run and before is None:
+            await self._executor(self._repository.check_creation, application, name, options)
         if dry_run or (before is not None and before.rejected is None and not (changes or new_dates or options.is_cas)):
             self._reader.forget_older(application, name, version)
             return WrittenEntry(version, changes, before.updated_at if before else self._node.utc_now(), new_dates)

@@ -29,6 +29,7 @@ from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_fo
 from ssod.db.history import EntryChange, EntryKey, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
 from ssod.db.write_basis import WriteBasis, read_write_basis
 from ssod.errors import ConfigDeleted, InvalidValue, StaleMasterSecret, VersionConflict
@@ -125,11 +126,8 @@ def write_entries(
     newer = _recall(connection, kind, basis)
     served = {key: each for key, each in newer.items() if kind == "config" and connection.signer.is_served(each)}
     for each in writes:
-        if (lost := newer.get(key := (each.application, each.name))) is not None:
-            # Whoever names a version has read it, and probably sends some of its values back.
-            has_read_older = kind == "config" and each.options.if_version is not None and key not in served
-            if each.options.builds_on_stored or (has_read_older and lost.stamp >= connection.signer.decisions.generation):
-                raise newer_row_error(RowId(kind, key))
+        key = each.application, each.name
+        refuse_to_hide_newer(connection.signer, RowId(kind, key), each.options, newer.get(key))
     _require_expected_versions(connection, kind, writes, live, basis, served)
     for each in writes:
         if each.options.generate and (key := (each.application, each.name)) not in basis.entries:
@@ -138,6 +136,16 @@ def write_entries(
     written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
     history.rows.send(connection)
     return written
+
+
+def refuse_to_hide_newer(signer: RowSigner, row: RowId, options: WriteOptions, lost: RowState | None) -> None:
+    """`lost` is the result of `recall`. Raises RowNotTrusted if the write builds on the older state in the database."""
+    if lost is None:
+        return
+    # Whoever names a version has read it, and probably sends some of its values back.
+    has_read_older = row.table == "config" and options.if_version is not None and not signer.is_served(lost)
+    if options.builds_on_stored or (has_read_older and lost.stamp >= signer.decisions.generation):
+        raise newer_row_error(row)
 
 
 def _recall(connection: SigningConnection, kind: EntryKind, basis: WriteBasis) -> dict[EntryKey, RowState]:
