@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 from needs import find_program
+from pki import Authority
 from postgres import running_postgres
 from servers import FIELDS, Fleet, Server
 from waiting import LIMIT, wait_for
@@ -176,6 +177,8 @@ def test_metrics_have_the_state_and_an_expired_certificate_is_named(servers: lis
     assert "the service is stopped" in host.ssoctl("deliver", "retry", "--file", host.plan).stderr
     servers[0].authority.issue(host.root, "web1", ssod=False, days=-1)
     assert "this host's certificate has expired" in host.status().stdout
+    Authority().issue(host.root, "web1", ssod=False)
+    assert "may have missed a change of the CA" in host.status().stdout
 
 
 def test_idle_service_reads_nothing_and_a_change_reads_only_its_configuration(servers: list[Server], tmp_path: Path) -> None:

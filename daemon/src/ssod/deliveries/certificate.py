@@ -7,6 +7,7 @@ from pathlib import Path
 
 WARNING_SECONDS = 30 * 86_400
 _NEXT_STEP = "Next: run renew_certificates.yml"
+_CLOSED_CONNECTION = re.compile("connection to ssod was lost: (?!no answer)|Connection reset|Broken pipe")
 _PEM = re.compile(rb"-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----", re.DOTALL)
 _VERSION_TAG, _UTC_TIME_TAG = 0xA0, 0x17
 
@@ -47,5 +48,9 @@ def describe_expiry(expiry: float | None, now: float) -> str:
 
 
 def explain_outage(reason: str, expiry: float | None, now: float) -> str:
-    """A server closes the connection of an expired certificate, which looks like its own fault."""
-    return describe_expiry(expiry, now) if reason and expiry is not None and expiry <= now else reason
+    """A server closes the connection if it does not accept the certificate, which looks like its own fault."""
+    if reason and expiry is not None and expiry <= now:
+        return describe_expiry(expiry, now)
+    if _CLOSED_CONNECTION.search(reason):
+        return f"{reason}. If the servers run, this host may have missed a change of the CA. Next: run site.yml"
+    return reason
