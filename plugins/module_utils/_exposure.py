@@ -12,6 +12,7 @@ An audit line names no version. So every version counts as seen that was written
 from __future__ import annotations
 
 import datetime
+import json
 import re
 import typing as t
 
@@ -22,6 +23,8 @@ CLOCK_TOLERANCE = 5
 PENDING_SUFFIX = ".next"
 # Any other field may say where, or for whom, a password is valid.
 SECRET_FIELD = re.compile("(?i)pass|pw|secret|token|key|cert")
+URL_PASSWORD = re.compile(r"://[^:/@\s]*:([^/@\s]+)@")
+SECRET_SETTING = re.compile(r"(?i)(?:password|pwd|secret|token|key)=([^;&\s]+)")
 
 
 class Seen(t.NamedTuple):
@@ -104,6 +107,22 @@ def find_seen_values(versions: t.Sequence[Version], seen: Seen) -> set[str] | No
     return None if open_times else values
 
 
+def split_value(value: str) -> set[str]:
+    """The parts that may be a secret of their own: the items of JSON, or else lines, settings, and the passwords of URLs."""
+    try:
+        return _split_item(json.loads(value)) if value.lstrip().startswith(("{", "[")) else _split_item(value)
+    except (ValueError, RecursionError):
+        return _split_item(value)
+
+
+def _split_item(item: object) -> set[str]:
+    if isinstance(item, (dict, list)):
+        return {part for each in (item.values() if isinstance(item, dict) else item) for part in _split_item(each)}
+    text = "" if item is None or isinstance(item, bool) else str(item)
+    parts = [*text.splitlines(), *URL_PASSWORD.findall(text), *SECRET_SETTING.findall(text)]
+    return {each.strip() for each in parts if each.strip() and not each.startswith("-----")}
+
+
 def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: t.Mapping[str, str], pending: t.Mapping[str, str]) -> str:
     """A password has ended only if a later version has another one for the same target. A change of the account leaves it valid."""
     secrets: dict[tuple[str, str], bool] = {}
@@ -113,6 +132,11 @@ def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: 
                 later = (each for each in versions[:number] if field in (each.values or ()))
                 # Only its last use counts, which comes first here.
                 secrets.setdefault((field, value), any(each.find_target(field) == version.find_target(field) for each in later))
-    fields = [field + suffix for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items()) if value in known]
-    findings = {"STILL CURRENT": fields, "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({key[0] for key, ended in secrets.items() if not ended})}
+    values = {field + suffix: value for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items())}
+    parts = {part for each in known for part in split_value(each)}
+    findings = {
+        "STILL CURRENT": [field for field, value in values.items() if value in known],
+        "PARTLY CURRENT": [field for field, value in values.items() if value not in known and parts & split_value(value)],
+        "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({key[0] for key, ended in secrets.items() if not ended}),
+    }
     return "; ".join(f"{label}: {', '.join(each)}" for label, each in findings.items() if each) or ("changed since" if known else "no value was shown")

@@ -16,7 +16,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._exposure import Seen
 class Api:
     """Each configuration has a password for each hundred seconds, from 100 on. `-` has left the history. A capital is that of a second account."""
 
-    def __init__(self, *, has_new_fields: bool = False, **passwords: str) -> None:
+    def __init__(self, *, has_new_fields: bool = False, **passwords: t.Sequence[str]) -> None:
         self._actions = ["create", "change"][: 1 + has_new_fields]
         self._passwords = {name.replace("_", "."): each for name, each in passwords.items()}
 
@@ -68,3 +68,20 @@ def test_pending_value_that_was_read_counts_for_its_configuration(pending: str) 
 
 def test_field_that_may_have_been_masked_later_counts_as_read() -> None:
     assert judge_config(Api(db="a", has_new_fields=True), "billing", "db", {"db": Seen(150, 0)}) == "STILL CURRENT: password, user"
+
+
+@pytest.mark.parametrize(
+    ("read", "current", "is_shared"),
+    [
+        ('{"db": {"password": "stolen"}}', '{"db": {"password": "stolen", "port": 1}}', True),
+        ('{"password": "stolen", "tls": true}', '{"password": "new", "tls": true}', False),
+        ("stolen\n", "stolen", True),
+        ("postgresql://ann:stolen@one/db", "postgresql://ann:stolen@two/db", True),
+        ("postgresql://ann:stolen@one/db", "postgresql://ann:new@one/db", False),
+        ("Server=one;Password=stolen", "Server=two;Password=stolen", True),
+        ("-----BEGIN-----\nkey\nold", "-----BEGIN-----\nkey\nnew", True),
+        ("-----BEGIN-----\nold", "-----BEGIN-----\nnew", False),
+    ],
+)
+def test_secret_inside_a_changed_value_is_found(read: str, current: str, is_shared: bool) -> None:
+    assert ("PARTLY CURRENT: password" in judge_config(Api(db=[read, current]), "billing", "db", {"db": Seen(150, 150)})) == is_shared
