@@ -17,6 +17,7 @@ import typing as t
 import yaml
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import EncryptedString
+from ansible.template import is_trusted_as_template
 
 # As in core/names.py and core/limits.py of ssod.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -88,7 +89,7 @@ def find_unused_definitions(
             plain = _to_plain(value)
         except (AnsibleError, _Unfit):
             return False
-        is_template = re.search("{[{%]", repr(plain))  # its values are elsewhere, or the hosts have them
+        is_template = _has_template(value)  # its values are elsewhere, or the hosts have them
         return any(name in each and (is_template or _to_plain(each[name]) == plain) for each in hosts.values())
 
     warnings = []
@@ -96,6 +97,13 @@ def find_unused_definitions(
         if unused := [name for name, value in variables.items() if (name in names or (prefix and name.startswith(prefix))) and not is_used(name, value)]:
             warnings.append(f"NOT IMPORTED: no host of this run gets these values of group_vars/{group}, so keep them there: {', '.join(unused)}")
     return warnings
+
+
+def _has_template(value: object) -> bool:
+    """A password that is vaulted or marked as unsafe may only look like one."""
+    if isinstance(value, t.Mapping | list):
+        return any(map(_has_template, value.values() if isinstance(value, t.Mapping) else value))
+    return isinstance(value, str) and is_trusted_as_template(value) and bool(re.search("{[{%]", value))
 
 
 def _list_warnings(names: t.Iterable[str], varying: t.Sequence[str], entry: str) -> list[str]:
@@ -146,11 +154,17 @@ def _to_plain(value: object) -> object:
     raise _Unfit("has a type that cannot be stored. Next: make it text, a list or a dictionary, or leave it out")
 
 
+def _fits_json(value: object) -> bool:
+    """JSON has no dates, and only texts as keys. The filter from_json takes some keys for Ansible's own."""
+    text = json.dumps(value, default=str, skipkeys=True)
+    return repr(json.loads(text)) == repr(value) and '"__ansible_' not in text
+
+
 def _encode(values: t.Mapping[str, object]) -> tuple[dict[str, str], str]:
-    """The text for each host, and the filter that gives back the value with its type. JSON has no dates, and only texts as keys."""
+    """The text for each host, and the filter that gives back the value with its type."""
     if all(isinstance(each, str) for each in values.values()):
         texts, decoder = {host: str(each) for host, each in values.items()}, ""
-    elif all(repr(json.loads(json.dumps(each, default=str, skipkeys=True))) == repr(each) for each in values.values()):
+    elif all(map(_fits_json, values.values())):
         texts, decoder = {host: json.dumps(each, ensure_ascii=False) for host, each in values.items()}, " | from_json"
     else:
         texts, decoder = {host: yaml.safe_dump(each, sort_keys=False) for host, each in values.items()}, " | from_yaml"

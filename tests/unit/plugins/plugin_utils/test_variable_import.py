@@ -10,6 +10,7 @@ import datetime
 import typing as t
 
 import pytest
+from ansible.template import trust_as_template
 from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_unused_definitions, find_variables
 
 
@@ -62,7 +63,7 @@ def test_unfit_variable_is_refused_without_its_value(hosts: dict[str, t.Any], na
 
 
 def test_value_that_no_host_gets_is_named() -> None:
-    groups = {"all": {"v_a": "default", "v_b": "{{ x }}", "other": 1}, "web": {"v_a": "own"}, "empty": {"v_c": "canary"}}
+    groups = {"all": {"v_a": "de{%fault", "v_b": [trust_as_template("{{ x }}")], "other": 1}, "web": {"v_a": "own"}, "empty": {"v_c": "canary"}}
     warnings = find_unused_definitions(groups, {"web1": {"v_a": "own", "v_b": "x"}}, "v_", [])
     assert [each.partition("group_vars/")[2] for each in warnings] == ["all, so keep them there: v_a", "empty, so keep them there: v_c"]
 
@@ -74,3 +75,7 @@ def test_nothing_is_imported_without_a_prefix_or_a_name() -> None:
 def test_secrets_of_holdfast_itself_get_a_warning() -> None:
     found = find_variables({"a": {"vault_sso_database_password": "x", "vault_espresso_key": "y"}}, "vault_", [], "app", "main")
     assert [each.split()[1] for each in found.warnings] == ["vault_sso_database_password"]
+
+
+def test_key_that_ansible_reserves_in_json_is_stored_as_yaml() -> None:
+    assert "from_yaml" in find_variables({"a": {"v_x": {"__ansible_unsafe": 1}}}, "v_", [], "app", "main").lines["v_x"]
