@@ -205,6 +205,11 @@ def test_server_with_a_cache_decrypts_after_a_restart_without_the_master(fleet: 
     restart(s1)
     wait_for(lambda: s1.status()["sealed_key_id"] == s1.status()["key_id"] is not None, "s1 has a sealed cache")
     assert b"value" not in s1.sealed.read_bytes()
+    plain = s1.config.read_text()
+    for count, text in enumerate((plain.replace("may_become_master = false", "may_become_master = true"), plain), 1):
+        s1.config.write_text(text)  # a promotion that is given up
+        s1.send(signal.SIGHUP)
+        wait_for(lambda count=count: s1.log.read_text().count("reloaded") == count, "s1 has reloaded")
 
     m1.stop(signal.SIGKILL)
     s1.stop(signal.SIGKILL)

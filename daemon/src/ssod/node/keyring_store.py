@@ -104,7 +104,7 @@ class KeyringStore:
         self._node = node
         self._copy = copy
         self._retired_copy: Callable[[], SealedCopy] | None = None
-        self.cache = cache
+        self.cache = self._configured_cache = cache
         self._disk = disk
         self._warn = warn
         # Changes of the keyring run one after the other, so that none of them is lost.
@@ -127,9 +127,13 @@ class KeyringStore:
         """Undo `start_sealed_copy`, because this server stays a plain one after all."""
         async with self._lock:
             if (copy := self._copy) is not None:
-                self._retired_copy, self._copy = lambda: copy, None
+                self._copy, self.cache = None, self._configured_cache
                 self._node.seal.set_key_id(None)
                 self._node.seal.set_sealing_key(None)
+                if self.cache is None:
+                    self._retired_copy = lambda: copy
+                else:
+                    await self.cache.replace_sealed_copy()
         await self._destroy_retired_copy()
 
     def retire_sealed_copy(self, open_copy: Callable[[], SealedCopy]) -> None:

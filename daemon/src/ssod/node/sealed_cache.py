@@ -109,6 +109,11 @@ class SealedCache:
             ):
                 self._last_write = written
 
+    async def replace_sealed_copy(self) -> None:
+        """The file was a sealed copy for a while. It becomes a cache again as soon as this server is attached."""
+        self._last_write = None
+        await self.record_master_confirmation()
+
     async def _is_copy_with_more_secrets(self, keyring: Keyring) -> bool:
         try:
             content = await self._disk(self.copy.read)
