@@ -11,3 +11,4 @@ bugfixes:
   - ssoctl - ``config get`` fails if all values of the configuration have vanished from the database.
   - ssod - a request no longer ends with 500 after somebody has changed the type of a column in PostgreSQL.
   - cluster - a slow login no longer counts as a difference between the members' clocks.
+  - deliveries - a configuration that the servers refuse no longer holds up the others of its application.

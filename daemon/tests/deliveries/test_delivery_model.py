@@ -100,6 +100,20 @@ class Story:
             world.end_sessions()
         self.wait(PATIENCE)
 
+    def good_and_wrong_value_together(self) -> None:
+        world, old = self.world, self.world.stored["password"]
+        world.store(colour=self.value())
+        self.store_password(self.value())
+        self.wait(150)
+        if self.random.random() < 0.5:
+            self.other_change()
+            self.wait(PATIENCE)
+            self.expect(user="reverted", password="reverted")
+            self.expect_calm()
+        world.accepted.add(value := self.random.choice([old, self.value()]))
+        self.store_password(value)
+        self.wait(PATIENCE)
+
     def other_change(self) -> None:
         self.world.store(colour=self.value())
         self.wait(100)
@@ -186,7 +200,7 @@ class Story:
         episodes: list[Callable[[], None]] = [
             *(self.good_change, self.target_changes_first, self.wrong_password, self.wrong_password, self.refused_value),
             *(self.certificate_before_its_key, self.unit_is_broken_anyway, self.person_stops_the_unit, self.full_disk),
-            self.power_cut_without_a_server,
+            *(self.power_cut_without_a_server, self.good_and_wrong_value_together),
         ]
         for _ in range(EPISODES):
             episode, self.has_kills = self.random.choice(episodes), self.random.random() < 0.5

@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 import os
 import signal
+import sqlite3
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -190,6 +191,22 @@ def test_idle_service_reads_nothing_and_a_change_reads_only_its_configuration(se
         put(m1, "two")
         host.wait_for_password("two")
     assert sum("certificate:web1" in line for line in m1.audit.read_text().splitlines()) == 2
+
+
+def test_refused_configuration_holds_up_no_other_one(servers: list[Server], tmp_path: Path) -> None:
+    m1 = servers[0]
+    m1.ok("PUT", "/v1/applications/app/config/broken", {"properties": {"password": "other"}})
+    m1.stop()
+    with closing(sqlite3.connect(tmp_path / "sso.db")) as database, database:
+        database.execute("UPDATE config SET signature = NULL WHERE name = 'broken'")
+    m1.start().refused("GET", "/v1/applications/app/config/broken?reveal=true")
+    host = ClientHost(tmp_path / "web1", m1)
+    plan = json.loads(host.plan.read_text())
+    broken = {"name": "broken", "template": ["@sso(app/broken/password)"], "dest": str(host.root / "broken")}
+    plan["deliveries"].append(plan["deliveries"][0] | broken)
+    host.plan.write_text(json.dumps(plan))
+    with host.delivering():
+        host.wait_for_password("one")
 
 
 def test_server_with_an_old_local_copy_takes_no_client_back(fleet: Callable[..., Fleet], tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 
 import msgspec
 
-from ssod.client import Config, ConfigNotFound, HoldfastError, Outdated, Problem, Unavailable
+from ssod.client import Config, ConfigNotFound, HoldfastError, Outdated, Problem, Refused, Rejected, Unavailable
 from ssod.client.exchange import Request
 from ssod.deliveries.template import ConfigName
 from ssod.remote import RemoteClient
@@ -113,7 +113,7 @@ class Follower:
             except ConfigNotFound:
                 readings[name] = name.describe_absence()
                 self._outdated.add(name.name)
-            except Outdated as error:
+            except (Outdated, Refused, Rejected) as error:
                 readings[name] = describe_error(error)
                 self._outdated.add(name.name)
         if readings:

@@ -34,6 +34,7 @@ class DeliveryRecord(msgspec.Struct, frozen=True):
     incoming     newer versions that the file may have, or has had. `ranks` are those of the newest (client/rank.py)
     offer        names the offer that the file has
     rejected     names an offer with which the unit has failed. If that has taken this file back, `reverted` says why
+    suspects     all files of that revert. Each of them may have been the cause
     undo         must come back before anything else happens, because a change is not complete
     fallback     the last file with which the unit has worked, until it has worked with a newer one
     is_repaired  the file was put back once since its value last changed
@@ -49,6 +50,7 @@ class DeliveryRecord(msgspec.Struct, frozen=True):
     offer: str = ""
     rejected: str = ""
     reverted: str = ""
+    suspects: list[str] = []
     undo: OldFile | None = None
     fallback: OldFile | None = None
     is_repaired: bool = False

@@ -143,6 +143,8 @@ def observe(group: Group, seen: UnitView, now: Now) -> None:
         is_down = (unit.is_down or unit.condition == "ended") and not unit.recycles
         if is_down or (has_restarted and now.monotonic < group.crash_loop_until):
             _try_newest_again(group, now)
+        elif not group.dirty and can_revert(group, now):
+            _try_other_suspects(group)
     elif group.pending.is_watching:
         _watch(group, group.pending, now)
     else:
@@ -159,6 +161,15 @@ def _try_newest_again(group: Group, now: Now) -> None:
             _set_pending(group, pending, now, now.monotonic)
         group.is_urgent, group.latest = True, now.monotonic + MAX_BURST_SECONDS
         group.unit_retry = group.unit_retry.after_failure(now)
+        group.try_again(names)
+
+
+def _try_other_suspects(group: Group) -> None:
+    """One file of a revert has a new value, and the unit works. The others may have been good all along."""
+    rejected = group.rejected
+    names = frozenset(name for name in rejected if not rejected.issuperset(group.records[name].suspects))
+    if names and names <= group.offers.keys():
+        group.say(f"another file may have caused the revert, so these are tried again: {', '.join(sorted(names))}")
         group.try_again(names)
 
 
@@ -299,7 +310,7 @@ def _revert(group: Group, now: Now) -> None:
     names = [name for name, each in group.records.items() if each.fallback is not None]
     group.say(f"{group.failure}, so the old files come back: {', '.join(names)}", is_problem=True)
     for name in group.linked_with(names):
-        group.update(name, rejected=group.records[name].offer or "unknown")
+        group.update(name, rejected=group.records[name].offer or "unknown", suspects=names)
     for name in names:
         record = group.records[name]
         group.update(name, undo=record.fallback, fallback=None, offer="", reverted=group.failure, incoming=record.versions)
