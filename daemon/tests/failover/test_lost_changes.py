@@ -628,3 +628,16 @@ def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -
         assert "cannot be written" not in s1.node.health.summary()
 
     run(scenario)
+
+
+def test_plain_servers_tell_each_other_while_they_have_no_master(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        _, s1, s2 = await timeline.begin("m1", "s1", "s2")
+        timeline.stop("m1")
+        await timeline.poll(s1)
+        await s1.ha.ledger_sync.publish(Ledger(s1.node.environment_id, repairs=7))
+        await drain()
+        assert s2.node.ledger.repairs == 7
+
+    run(scenario)

@@ -80,7 +80,7 @@ class LedgerSync:
     async def publish(self, ledger: Ledger) -> None:
         """Add something that the database does not carry to the others. The master passes it on, and the standbys keep it."""
         if self._store.merge(ledger) and self._node.mastership is not Mastership.ACTIVE:
-            self._start_pulls(each for each in self._other_servers() if each.may_become_master)
+            self._start_pulls(self._select_peers(0 if self._node.is_attached else MAX_PLAIN_SERVERS_ASKED))
         await self._store.save()
 
     async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
@@ -125,6 +125,11 @@ class LedgerSync:
     def _other_servers(self) -> list[ServerRecord]:
         return [each for name, each in self._node.view.enrolled.items() if name != self._node.state.server]
 
+    def _select_peers(self, plain_servers: int) -> list[ServerRecord]:
+        others = self._other_servers()
+        standbys = [each for each in others if each.may_become_master]
+        return standbys + [each for each in others if not each.may_become_master][:plain_servers]
+
     def _start_pulls(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
         return {server.name: spawn_background_task(self._pull_in_background(server)) for server in servers}
 
@@ -142,9 +147,7 @@ class LedgerSync:
                 await self._pull_from_selected_peers(previous_master)
 
     async def _pull_from_selected_peers(self, previous_master: str | None) -> None:
-        others = self._other_servers()
-        standbys = [each for each in others if each.may_become_master]
-        tasks = self._start_pulls(standbys + [each for each in others if not each.may_become_master][:MAX_PLAIN_SERVERS_ASKED])
+        tasks = self._start_pulls(self._select_peers(MAX_PLAIN_SERVERS_ASKED))
         if waiting := [task for name, task in tasks.items() if name != previous_master]:
             await asyncio.wait(waiting, timeout=LEDGER_REPLY_WAIT_SECONDS)
         self._prepared_at = self._node.clock.monotonic()
