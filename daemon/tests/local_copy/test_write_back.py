@@ -12,10 +12,13 @@ from offline_fixtures import Site, password, unit_password
 from simulation import ADMIN
 from timeline import Snapshot
 
+from ssod.common.ports import Call
+from ssod.core.access import Caller
 from ssod.core.newest import NewerRowsChoice
 from ssod.db.records import UnitCredential
-from ssod.errors import NotMaster
-from ssod.schemas.applications import Field
+from ssod.errors import NotMaster, RowNotTrusted
+from ssod.mappings.service import MappingSpec
+from ssod.schemas.applications import ApplicationType, Field
 from ssod.schemas.local_copy import NewerRows
 
 OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
@@ -136,9 +139,36 @@ def test_server_that_was_off_during_a_restore_keeps_its_newer_value_and_reports_
         assert await repair(site, "restore") == NewerRows(silent_servers=["m2"])
         await site.start("m2")
         await site.catch_up()
-        assert site["m2"].copy.counts.newer == 1
+        assert (site["m2"].copy.counts.newer, await password(site["m2"])) == (1, "new")
         assert (await repair(site, "restore")).rows == ["configuration store/db"]
         assert [await password(host) for host in site.running.values()] == ["new"] * 3
+
+    on_site(scenario)
+
+
+def test_restore_without_a_standby_accepts_the_older_mappings_once(on_site: OnSite) -> None:
+    ann = Call(Caller("user:ann", frozenset({"user:ann", "group:team"})), "t")
+
+    async def scenario(site: Site) -> None:
+        async def read_account() -> str:
+            return (await site["s1"].credentials.look_up_own(ann, "shared")).external_id
+
+        await define(site["m1"], "shared", type=ApplicationType.GROUP, users=("group:team",))
+        snapshots = {}
+        for account in ("oldest", "old", "new"):
+            spec = MappingSpec("group:team", account, 5, credentials={"password": "p"})
+            await site["m1"].mappings.put_many(OWNER, "shared", [spec], dry_run=False)
+            await site.catch_up()
+            assert await read_account() == account
+            snapshots[account] = site.snapshot()
+        site.stop("m2")
+        for account in ("old", "oldest"):
+            await go_back(site, snapshots[account])
+            await site.start("s1")
+            with pytest.raises(RowNotTrusted):
+                await read_account()
+            await repair(site, "restore")
+            assert await read_account() == account
 
     on_site(scenario)
 

@@ -467,7 +467,7 @@ class Model:
             return
         is_whole = len([name for name in self.checks.connected() if self.checks.has_database(name)]) == len(oracle.servers)
         self._has_restored &= not (is_whole and (choice == "discard" or (choice == "restore" and not result.newer.skipped)))
-        oracle.decide(choice)
+        oracle.decide(None if choice == "restore" and "m2" in result.newer.silent_servers else choice)
         oracle.servers["m1"].era = oracle.era
 
     async def _interrupt(self, host: Host, work: Callable[[], Awaitable[object]], after: int) -> None:

@@ -18,6 +18,7 @@ NewerRowsChoice = Literal["keep", "restore", "discard"]
 # Release 0.3.0 counted its repairs. Every such count is below this, and every time is above it.
 FIRST_GENERATION = 1 << 32
 LOSS_PREFIX = "lost/"
+MAPPINGS_GENERATION_KEY = "decided/mapping"
 # The ledger names this many lost configurations. A further one stands for all configurations of its application.
 MAX_NAMED_LOSSES = 200
 
@@ -106,6 +107,11 @@ class Decisions(NamedTuple):
     generation: int
     discarded_before: int
     withdrawals: Withdrawals
+
+    def generation_of(self, table: str) -> int:
+        """No copy restores mappings, so a `restore` that waits for a standby has decided about them already."""
+        own = self.withdrawals.get(MAPPINGS_GENERATION_KEY, NEVER_WITHDRAWN).at if table == "mapping" else 0
+        return max(self.generation, own)
 
     def has_withdrawn(self, right: str, time: int) -> bool:
         withdrawal = self.withdrawals.get(right, NEVER_WITHDRAWN)
@@ -261,7 +267,7 @@ def _is_void(row: RowId, state: RowState, decisions: Decisions) -> bool:
     if row.table == "application":
         return state.row is not None and decisions.has_withdrawn(identity_right(row, state.identity or 0), state.stamp)
     if row.table == "mapping":  # nobody writes it back
-        return state.rank < decisions.generation
+        return state.rank < decisions.generation_of(row.table)
     rights = [] if row.table == "config" else [row_right(row)]
     if row.table == "unit_credential" and state.row is not None:
         rights.append(source_right(row_right(row), state.row.columns))

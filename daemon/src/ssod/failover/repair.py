@@ -7,7 +7,8 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
-from ssod.core.newest import NewerRowsChoice, end_losses, next_generation
+from ssod.core.newest import MAPPINGS_GENERATION_KEY, NewerRowsChoice, end_losses, next_generation
+from ssod.core.rights import Withdrawal
 from ssod.db.clock import to_microseconds
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
@@ -144,7 +145,7 @@ class RepairService(ServiceBase):
                 rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
                 if not dry_run:
                     is_none_kept = node.settings.may_become_master and not (newer.needs_decision or newer.silent_servers)
-                    await self._raise_generation(highest_rank, None if choice == "keep" and is_none_kept else choice)
+                    await self._raise_generation(highest_rank, None if choice == "keep" and is_none_kept else choice, newer)
         if has_losses and not dry_run and not is_restoring:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
@@ -168,14 +169,20 @@ class RepairService(ServiceBase):
         withdrawn = await self._executor(self._rights.repair, self._node.clock.now().utc, dry_run=dry_run)
         return list(map(_describe_withdrawal, withdrawn))
 
-    async def _raise_generation(self, highest_rank: int, choice: NewerRowsChoice | None) -> None:
+    async def _raise_generation(self, highest_rank: int, choice: NewerRowsChoice | None, newer: NewerRows) -> None:
         """Make all servers and readers accept the database's rows. One of them may have seen a newer row, so do this even if this
         server has noticed nothing.
         """
         times = highest_rank, to_microseconds(self._node.utc_now()), await self._executor(self._repository.read_time)
         ledger = self._node.ledger
         generation = next_generation(ledger.repairs, times)
-        ended = end_losses(generation) if choice != "keep" and self._copy.is_kept else {}
+        standbys, ended = {name for name, each in self._node.view.enrolled.items() if each.may_become_master}, {}
+        if choice == "restore" and self._copy.is_kept and standbys.intersection(newer.silent_servers):
+            # Such a copy may have later configurations than all others. Nobody has decided to give them up.
+            ended[MAPPINGS_GENERATION_KEY] = Withdrawal(generation, False)
+            generation = next_generation(self._node.rights.decisions.generation, [highest_rank])
+        if choice != "keep" and self._copy.is_kept:
+            ended |= end_losses(generation)
         discards = generation if choice == "discard" else 0
         await self._ledger_sync.publish(Ledger(ledger.environment, withdrawals=ended, repairs=generation, discards=discards))
 

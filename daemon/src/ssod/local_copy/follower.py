@@ -271,11 +271,12 @@ class CopyFollower(ServiceBase):
     async def _compare(self, scope: Scope) -> AsyncIterator[None]:
         """Yields after each page. The two databases sort differently, so each one lists its own keys."""
         copy, after = self._copy, None
+        decisions = self._node.rights.decisions
+        has_own_generation = decisions.generation_of(scope.table.name) > decisions.generation  # the header cannot rank these rows
         while notes := await copy.run(copy.file.list_notes, *scope, after, ROWS_PER_PAGE):
             found = await self._executor(self._source.read_fingerprints, scope.table, [each.row for each in notes])
-            await self._read_rows(
-                [each.row for each in notes if each.has_lost or each.is_stale or found.get(each.row) != each.fingerprint]
-            )
+            differing = [each for each in notes if each.has_lost or each.is_stale or found.get(each.row) != each.fingerprint]
+            await self._read_rows([each.row for each in (notes if has_own_generation else differing)])
             if len(notes) < ROWS_PER_PAGE:
                 break
             after = notes[-1].row

@@ -61,7 +61,7 @@ def is_valid_state(signer: RowSigner, table: SignedTable, row: RowId, state: Row
 
 def read_found(connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
     """What the database has of these rows. Load `known` before the transaction reads, so that it has nothing from later."""
-    signer, generation = connection.signer, connection.signer.decisions.generation
+    signer, generation = connection.signer, connection.signer.decisions.generation_of(table.name)
     stored = read_signed_rows(connection, table, known)
     if table is tables.SERVERS:  # its `version` is that of ssod, which is not signed
         stored = {row: each._replace(columns=each.columns | {"version": None}) for row, each in stored.items()}

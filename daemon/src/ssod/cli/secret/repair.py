@@ -77,6 +77,7 @@ def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_r
         echo(f"the local copies of {', '.join(newer.silent_servers)} could not be read, and may have newer rows{also}")
     if choice == "restore" and newer.silent_servers:
         echo("next: repeat this when they are back. They keep their newer rows, and their status warns of them")
+        echo("if they are gone for good, remove them and repeat this. Programs then lose the values that only they had")
     if choice is None and (newer.needs_decision or newer.silent_servers):
         echo("programs go on getting the newer rows until you decide")
     if (choice is None and (newer.needs_decision or newer.silent_servers)) or (choice == "keep" and (newer.rows or newer.older)):
