@@ -1,4 +1,23 @@
 ---
+# Only the service can bring the old files back. On a revoked host, `ssoctl deliver status` shows only the refusal, so read the state.
+- name: Wait up to two minutes for a change that may still be reverted
+  ansible.builtin.shell: |
+    for second in $(seq 120); do
+      systemctl is-active --quiet {{ _sso_client_service }} || exit 0
+      grep -qsE '"(is_busy|can_revert)":true' {{ _sso_client_state }}/state.json || exit 0
+      sleep 1
+    done
+    echo unfinished
+  register: __sso_client_watch
+  changed_when: false
+
+- name: Warn of a change that is still not finished
+  holdfast.sso.refuse:
+    reasons: []
+    warnings:
+      - "{{ inventory_hostname }}: a unit has not yet worked with its newest files. If it fails, the old files do not come back. Next: check its units"
+  when: __sso_client_watch.stdout | default('') is truthy
+
 - name: Stop the service, and disable it
   ansible.builtin.systemd_service:
     name: "{{ _sso_client_service }}"
