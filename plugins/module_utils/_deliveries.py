@@ -83,6 +83,12 @@ def list_pending(output: str, names: t.Collection[str]) -> list[str]:
     return [f"{each['name']}: {each['detail']}" for each in found if each["name"] in names and each["state"] == "pending"]
 
 
+def list_removed(earlier_document: str, document: str) -> set[str]:
+    """The names of the deliveries that only the earlier document has."""
+    before, after = ({each["name"] for each in json.loads(text or "{}").get("deliveries", ())} for text in (earlier_document, document))
+    return before - after
+
+
 def needs_restart(output: str, revision: str, names: t.Collection[str]) -> bool:
     """A restart also makes the service compare every file at once."""
     status = parse_status(output)

@@ -214,6 +214,8 @@ def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
     if request.checked and (refusals := host.check(request.checked)):
         return {"refusals": refusals}
     plan = request.plan
+    if removed := deliveries.list_removed(request.earlier_document, plan["document"] if plan else ""):
+        host.wait_for_units(host.read_status(), removed)  # afterwards, their old files cannot come back
     status, failures = try_plan(host, request) if plan else ("", [])
     if failures:
         # A failed entry would hold back the other files of its unit, and a missing credential would keep the unit from starting.

@@ -1,0 +1,21 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A run must know which deliveries it removes, because it first waits for their units."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import list_removed
+
+
+def document(names: str) -> str:
+    return json.dumps({"deliveries": [{"name": name} for name in names]}) if names else ""
+
+
+@pytest.mark.parametrize(("before", "after", "removed"), [("", "a", ""), ("a", "a", ""), ("ab", "bc", "a"), ("ab", "", "ab")])
+def test_only_deliveries_that_the_new_plan_lacks_are_removed(before: str, after: str, removed: str) -> None:
+    assert list_removed(document(before), document(after)) == set(removed)
