@@ -69,6 +69,10 @@
         - "{{ _sso_logrotate }}"
         - "{{ _sso_fingerprints.start.stamp }}"
         - "{{ _sso_fingerprints.reload.stamp }}"
+      register: __sso_deleted
+      # A mount point stays (EBUSY). It is empty if the error names it, and nothing below it.
+      failed_when: >-
+        __sso_deleted is failed and not (__sso_deleted.msg.startswith('rmtree failed: [Errno 16]') and __sso_deleted.msg.endswith("'" ~ item ~ "'"))
 
     - name: Make systemd forget the unit
       ansible.builtin.systemd_service:
