@@ -12,3 +12,4 @@ bugfixes:
   - ssod - a request no longer ends with 500 after somebody has changed the type of a column in PostgreSQL.
   - cluster - a slow login no longer counts as a difference between the members' clocks.
   - deliveries - a configuration that the servers refuse no longer holds up the others of its application.
+  - remove_server - wipes a server whose state directory is a mount point, and does not report a failed wipe as done.

@@ -1,3 +1,0 @@
----
-bugfixes:
-  - exposure - does not hang if ssh still has a connection to a dead server.
