@@ -26,6 +26,8 @@ def report_lines(*, hosts: t.Sequence[str], remaining: t.Sequence[str], hostvars
     widths = [max(len(row[column]) for row in table) for column in range(len(table[0]))]
     troubled = [name for name in rows if any(row[1].isupper() for row in rows[name])]
     summary = f"NEED ATTENTION: {', '.join(troubled)}" if troubled else "no host is behind"
+    if silent := [name for name in hosts if name not in rows and _is_silent(hostvars[name])]:
+        summary += f", but these servers do not answer, and may have deliveries from tasks: {', '.join(silent)}"
     return [*("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in table), summary]
 
 
@@ -44,7 +46,7 @@ def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple
     is_expected = "sso_servers" not in variables.get("group_names", ()) or _lists_deliveries(variables)
     if not (probe or result) or not (is_expected or result.get("status") or result.get("has_deliveries") or (probe and has_failed)):
         return []
-    if any(not each.get("reachable", True) or "timedout" in each for each in (probe, result)):
+    if _is_silent(variables):
         return [("-", "NO ANSWER", "-", "it was left as it is. When it is back, run this again")]
     if has_failed:
         return [("-", "FAILED", "-", "see above")]
@@ -55,6 +57,10 @@ def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple
         return [("-", "NOT SET UP", "-", "run site.yml. If the client was removed, take it out of the inventory")]
     rows = _delivery_rows(status) if status else [("-", "no deliveries", "-", "")]
     return [*rows, ("-", "OLD SERVERS", "-", "its list of servers differs from the inventory. Next: run site.yml")] if result.get("has_old_servers") else rows
+
+
+def _is_silent(variables: t.Mapping[str, t.Any]) -> bool:
+    return any(not each.get("reachable", True) or "timedout" in each for each in (variables.get(name, {}) for name in RESULTS))
 
 
 def _lists_deliveries(variables: t.Mapping[str, t.Any]) -> bool:
