@@ -42,7 +42,8 @@ class ActionModule(ActionBase):
         except AnsibleConnectionFailure as error:
             if not boolean(self._task.args.get("may_be_down", False), strict=False):
                 raise
-            return {"changed": False, "reachable": False, "msg": str(error)}
+            advice = " If sudo is only slow, add -e ansible_ssh_timeout=30" if "waiting for privilege escalation" in str(error) else ""
+            return {"changed": False, "reachable": False, "msg": f"{error}{advice}"}
 
     def _run_module(self, task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
         if not self._connection.is_pipelining_enabled():
