@@ -134,9 +134,37 @@ def test_servers_that_have_missed_a_restore_refuse_the_old_database(
         assert ("site.yml" in shown, "repair" in shown) == (True, False), shown
     assert (m2.status()["mastership"], m2.status()["epoch"]) == ("active", epoch)
 
-    returning[0].stop()
-    returning[0].configure("database", new_database)
-    wait_for_password(returning[0].start(), "later")
+    late = returning[0]
+    for server in (m2, late):
+        server.stop()
+    assert "m2 uses another one" in str(late.start().refused("POST", "/v1/master/activate", {}))
+    late.stop()
+    late.configure("database", new_database)
+    wait_for_password(late.start(), "later")
+    wait_for(lambda: not (late.root / "newer-database.json").exists(), "the refusal is forgotten")
+
+
+def test_server_that_the_dump_lacks_refuses_the_old_database_until_all_go_back(
+    fleet: Callable[..., Fleet], postgres: Postgres
+) -> None:
+    servers = fleet("m1", url=postgres.url(), prepare=with_snapshots())
+    dump = saved_dump(servers["m1"])
+    servers.add("m2")
+    m1, m2 = servers.servers
+    m2.start().enrol(through=m1)
+    wait_for(lambda: m2.status()["can_encrypt"], "m2 has the keyring")
+    servers.stop()
+    m1.configure("database", f'url = "{postgres.url()}"')
+    assert restore(m1, dump).returncode == 0
+    m1.start()
+    m2.start()
+    wait_for((m2.root / "newer-database.json").exists, "it is noticed")
+    servers.stop()
+    m2.remove_local_copy()
+    m2.start()
+    m1.configure("database", f'url = "{servers.url}"')
+    m1.start()
+    m2.ok("POST", "/v1/master/activate", {})
 
 
 def test_removed_master_that_returns_with_its_database_serves_nothing(fleet: Callable[..., Fleet], postgres: Postgres) -> None:

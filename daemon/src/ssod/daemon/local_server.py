@@ -26,6 +26,7 @@ from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
+from ssod.node.newer_database_store import NewerDatabaseStore
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.peer_client import PeerClient
 from ssod.node.renewal_watch import RenewalRepository, RenewalWatch
@@ -65,6 +66,7 @@ class LocalServer:
         ledger_store = LedgerStore(node, ledger, disk, log.warning, revocation_list.set_ledger_revocations)
         self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
         directory, has_file = Path(config.server.state_directory), database.dialect_name == "postgresql"
+        self.newer_database = NewerDatabaseStore(database, directory / "newer-database.json", disk, log.warning)
         self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, has_file=has_file)
         policy.use_copy(self.copy)
         self.context = ServiceContext(

@@ -95,8 +95,8 @@ class Database:
         if error is not None:
             raise error
 
-    def refuse_if_older(self, newer: PeerEpoch | None) -> None:
-        """Refuse every transaction until the database has the epoch that another server has read. None ends that."""
+    def refuse_if_older(self, newer: PeerEpoch) -> None:
+        """Refuse every transaction until the database has the epoch that another server has read."""
         self.newer = newer
 
     @property

@@ -153,6 +153,7 @@ class MastershipService(ServiceBase):
 
     async def _sync_with_peers(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
+        await self._database_check.check_if_outdated()
         environment = await self._node_sync.sync_and_wait()
         if environment is None or self._node.recheck_mastership() is Mastership.ACTIVE:
             return environment

@@ -60,6 +60,6 @@ class RepairRoutes(ServiceBase, RouteGroup):
 
     @route("POST", "/v1/peer/epoch", "Read the epoch in the database of this server", ENROLLED_SERVERS_ONLY, body=Empty)
     async def epoch(self, request: Request) -> DatabaseEpoch:
-        await self._peer_auth.authenticate(request)
+        await self._peer_auth.require_ssod(request)  # a restored database may lack the caller, and the status shows the epoch too
         request.decode_body(Empty)
         return await self._repair.read_epoch()

@@ -13,6 +13,17 @@ class PeerAuthenticator(ServiceBase):
 
     async def authenticate(self, request: Request) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers."""
+        peer = await self.require_ssod(request)
+        name = self._find_enrolled_name(peer)
+        if name is None:
+            await self._node_sync.sync()
+            name = self._find_enrolled_name(peer)
+        if name is None:
+            raise NotEnrolled(f"{peer.name} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
+        return name
+
+    async def require_ssod(self, request: Request) -> TlsPeer:
+        """Raises NotEnrolled or CertificateRevoked unless the caller has the valid certificate of an ssod."""
         peer = request.peer
         if not isinstance(peer, TlsPeer) or peer.name is None:
             raise NotEnrolled("this is for enrolled servers, over mutual TLS")
@@ -25,13 +36,7 @@ class PeerAuthenticator(ServiceBase):
             await self._policy.ensure_loaded()
         self._revocation_list.reject_revoked_certificate(peer.key)
         await self._ssod_certificates.require(peer, peer.name)
-        name = self._find_enrolled_name(peer)
-        if name is None:
-            await self._node_sync.sync()
-            name = self._find_enrolled_name(peer)
-        if name is None:
-            raise NotEnrolled(f"{peer.name} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
-        return name
+        return peer
 
     def _find_enrolled_name(self, peer: TlsPeer) -> str | None:
         """Find the enrolled name among all names in the certificate. A company's CA may put several names into it, in any order,

@@ -4,10 +4,10 @@ import asyncio
 from collections.abc import Iterable
 
 from ssod.common.ports import PeerFailed, PeerRefusedAsRevoked, Peers
-from ssod.core.ha.newer_database import PeerEpoch, find_newer_database, guess_after_removal
+from ssod.core.ha.newer_database import UNKNOWN_EPOCH, PeerEpoch, find_highest_epoch
 from ssod.core.ha.state import Mastership
 from ssod.db.database import Database
-from ssod.db.records import Environment, ServerRecord
+from ssod.db.records import ServerRecord
 from ssod.node.ha.followers import FollowerTracker
 from ssod.node.state import Node
 
@@ -39,43 +39,59 @@ class DatabaseCheck:
         """A master of the outdated database would begin a higher epoch, and so stop all other servers."""
         return self._node.state.older_epoch is not None and await self._check(self._node.view.enrolled)
 
+    async def check_if_outdated(self) -> bool:
+        """The other server may have come back to this database."""
+        return self._database.is_outdated and await self._check(())
+
     async def check_if_in_doubt(self) -> bool:
         """Call this regularly. Nobody tells a server that has missed a restore, but it lacks its master or its followers."""
         node, view = self._node, self._node.view
-        if not self._database.is_outdated:
-            if view.environment is None or node.state.server not in view.enrolled:
-                return False
-            if node.mastership is Mastership.ACTIVE:
-                absent = [name for name in view.enrolled if not self._followers.has_open_request(name)]
-                return await self._check(self._take_turn(absent))
-            if node.is_attached and view.environment.epoch >= node.state.epoch:
-                return False
-        return await self._check(self._take_turn(view.enrolled))
+        if self._database.is_outdated or view.environment is None or node.state.server not in view.enrolled:
+            return await self.check_if_outdated()
+        if node.mastership is Mastership.ACTIVE:
+            return await self._check(self._take_turn(name for name in view.enrolled if not self._followers.has_open_request(name)))
+        is_sure = node.is_attached and view.environment.epoch >= node.state.epoch
+        return not is_sure and await self._check(self._take_turn(view.enrolled))
 
     def _take_turn(self, names: Iterable[str]) -> list[str]:
         chosen = sorted(names, key=lambda name: (name <= self._last_asked, name))[:SERVERS_PER_CHECK]
         self._last_asked = chosen[-1] if chosen else self._last_asked
         return chosen
 
-    async def _check(self, names: Iterable[str]) -> bool:
-        node, own, known = self._node, self._node.view.last_known, self._database.newer
-        if own is None:
-            return False
-        asked = {*names, node.state.master, known.server if known else None} - {node.state.server}
-        answers = await asyncio.gather(*(self._ask(each, own) for name, each in node.view.enrolled.items() if name in asked))
-        newer = find_newer_database(own.epoch, [each for each in answers if each is not None], known)
-        if newer != known:
-            self._database.refuse_if_older(newer)
-        return newer != known
+    def note_refusal(self, server: ServerRecord) -> None:
+        """Call this if a server has refused this one as revoked."""
+        if self._node.view.environment is not None:
+            self._apply([self._explain_refusal(server)])
 
-    async def _ask(self, server: ServerRecord, own: Environment) -> PeerEpoch | None:
+    async def _check(self, names: Iterable[str]) -> bool:
+        node, asked = self._node, {*names, self._node.state.master}
+        servers = {name: each for name, each in node.view.enrolled.items() if name in asked and name != node.state.server}
+        if (known := self._database.newer) is not None:  # after a restart, this server may know no other one
+            servers[known.server] = ServerRecord(known.server, known.address, False, None, None, None, None, None, None)
+        return self._apply(await asyncio.gather(*map(self._ask, servers.values())))
+
+    def _apply(self, answers: Iterable[PeerEpoch | None]) -> bool:
+        """The next transaction compares the epochs, so a promotion between two reads causes no refusal."""
+        known, own = self._database.newer, self._node.view.last_known
+        highest = find_highest_epoch([each for each in answers if each is not None], known)
+        if highest is None or highest == known or (known is None and own is not None and highest.epoch <= own.epoch):
+            return False
+        self._database.refuse_if_older(highest)
+        return True
+
+    async def _ask(self, server: ServerRecord) -> PeerEpoch | None:
         try:
             async with asyncio.timeout(EPOCH_REPLY_TIMEOUT):
                 answer = await self._peers.read_epoch(server, EPOCH_REPLY_TIMEOUT)
         except PeerRefusedAsRevoked:
-            certificate = self._node.certificate
-            is_news = certificate.removal_message is None and not self._node.ledger.has_cancelled_revocation(certificate.key)
-            return guess_after_removal(own.epoch, server.name) if is_news else None
+            return self._explain_refusal(server)
         except (PeerFailed, TimeoutError):
             return None
-        return PeerEpoch(answer.epoch, server.name) if answer.environment == own.id else None
+        return PeerEpoch(answer.epoch, server.name, server.address) if answer.environment == self._node.environment_id else None
+
+    def _explain_refusal(self, server: ServerRecord) -> PeerEpoch | None:
+        """None if this server knows of the revocation, or the other one may only have missed its cancellation."""
+        certificate = self._node.certificate
+        if certificate.removal_message is not None or self._node.ledger.has_cancelled_revocation(certificate.key):
+            return None
+        return PeerEpoch(UNKNOWN_EPOCH, server.name, server.address, certificate.key)

@@ -5,10 +5,9 @@ A server only learns from the answers to its own requests. If it knows more than
 
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
-from contextlib import suppress
 
 from ssod.access.authorizer import Permit
-from ssod.common.ports import LedgerRequest, PeerFailed, Peers
+from ssod.common.ports import LedgerRequest, PeerFailed, PeerRefusedAsRevoked, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.lost_changes import replace_retired_current_secret, without_pruned_secrets
@@ -40,13 +39,15 @@ class LedgerSync:
         keyring_store: KeyringStore,
         peers: Peers,
         sync: Callable[[], Coroutine[None, None, object]],
+        on_revoked: Callable[[ServerRecord], None],
     ) -> None:
-        """`sync` reads the database, and waits until the result is applied."""
+        """`sync` reads the database, and waits until the result is applied. `on_revoked` gets a server that refuses this one."""
         self._node = node
         self._store = store
         self._keyring_store = keyring_store
         self._peers = peers
         self._sync = sync
+        self._on_revoked = on_revoked
         self._prepared_at = float("-inf")
         self._prepare_lock = asyncio.Lock()
         self._problems: object = None
@@ -117,10 +118,14 @@ class LedgerSync:
 
     async def _pull_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:
         audit_barrier.begin_audit_tracking()
-        with suppress(PeerFailed):
+        try:
             if await self.pull(server, call_back=call_back):
                 spawn_background_task(self._sync())
                 await self._store.save()  # without the database, nothing else would
+        except PeerRefusedAsRevoked:
+            self._on_revoked(server)
+        except PeerFailed:
+            pass  # it may be down
 
     def _other_servers(self) -> list[ServerRecord]:
         return [each for name, each in self._node.view.enrolled.items() if name != self._node.state.server]
