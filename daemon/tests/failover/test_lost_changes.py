@@ -269,6 +269,22 @@ def test_master_keeps_its_database_if_another_server_has_missed_its_cancelled_re
     run(scenario)
 
 
+def test_cancelled_revocation_ends_the_refusal_although_its_messenger_is_gone(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        timeline = Timeline(world)
+        m1, s1 = await timeline.begin("m1", "s1")
+        revocation = LedgerRevocation("m1", "m1", "1", JOB.expires_at, START_TIME)
+        s1.ha.ledger_store.merge(Ledger(m1.node.environment_id, revocations=(revocation,)))
+        await timeline.poll(m1)
+        assert "this server was removed" in str(m1.node.state.database_error)
+        timeline.stop("s1")
+        m1.ha.ledger_store.merge(Ledger(m1.node.environment_id, records=(cancel_revocation_record(revocation),)))
+        await timeline.poll(m1)
+        assert m1.node.state.database_error is None
+
+    run(scenario)
+
+
 def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run: Run) -> None:
     async def scenario(world: World) -> None:
         timeline, world.cache_max_age = Timeline(world), 3600

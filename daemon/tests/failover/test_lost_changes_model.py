@@ -69,8 +69,10 @@ class Model:
         known = self.knows[host.node.state.server]
         retired = {key for (key,) in self.timeline.sql("SELECT key_id FROM master_key WHERE retired_at IS NOT NULL")}
         revoked = self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE revoked_at IS NOT NULL")
-        self.knows[host.node.state.server] = Knowledge(known.retired | retired, known.revoked | set(revoked))
+        if not host.database.is_outdated:
+            self.knows[host.node.state.server] = Knowledge(known.retired | retired, known.revoked | set(revoked))
         await self.timeline.poll(host)
+        assert host.node.state.server in REMOVABLE or host.node.state.database_error is None, "a rollback is no second database"
 
     # The operations. Each returns the name of a server that may have lost secrets because of it.
 
@@ -186,6 +188,7 @@ class Model:
         assert {row.cause for row in await adopt(master)} <= {"unchecked", "unsigned"}
         await self.timeline.settle()
         for host in self.enrolled():
+            assert host.node.state.database_error is None
             assert host.node.health.can_encrypt, host.node.health.summary()
             assert host.node.view.lost_changes.describe(host.node.keyring) is None
             for key_id in self.ciphertexts.keys() - self.pruned:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
-from contextlib import closing
+from contextlib import closing, suppress
 from datetime import timedelta
 from typing import NamedTuple
 
 from simulation import ADMIN, START_TIME, Host, World
 
 from ssod.access.revocation_repository import CertificateRepository
+from ssod.core.ha.newer_database import DatabaseOutdated
 from ssod.db.records import BackupRecord, Certificate
 from ssod.servers.removal import remove_server
 
@@ -89,7 +90,8 @@ class Timeline:
         """Run each loop of a server once."""
         await host.ha.fetcher.refresh()
         await host.rights_monitor.apply_news()
-        await host.policy.reload()
+        with suppress(DatabaseOutdated):  # a removed server
+            await host.policy.reload()
         await host.ha.ledger_sync.retry_if_incomplete()
         await host.ha.node_sync.check_database()
         await drain()

@@ -40,8 +40,11 @@ class DatabaseCheck:
         return self._node.state.older_epoch is not None and await self._check(self._node.view.enrolled)
 
     async def check_if_outdated(self) -> bool:
-        """The other server may have come back to this database."""
-        return self._database.is_outdated and await self._check(())
+        """The other server may have come back to this database, or somebody may have undone the removal."""
+        known = self._database.newer
+        if known is not None and known.revoked_key and self._node.ledger.has_cancelled_revocation(known.revoked_key):
+            return self._apply([PeerEpoch(0, known.server, known.address)])
+        return known is not None and await self._check(())
 
     async def check_if_in_doubt(self) -> bool:
         """Call this regularly. Nobody tells a server that has missed a restore, but it lacks its master or its followers."""
