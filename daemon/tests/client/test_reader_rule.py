@@ -64,6 +64,8 @@ def deliveries(path: Path, stack: ExitStack) -> Reader:
         readings = events.pop()
         assert isinstance(readings, dict)
         (reading,) = readings.values()
+        if isinstance(reading, str) and "refused" in reading:  # a delivery gets only the server's words
+            raise Problem(reading, problem="row-not-trusted", status=409)
         if isinstance(reading, str):
             raise Outdated(reading, problem="outdated", status=503)
         return reading
