@@ -99,7 +99,7 @@ class RemoteReader(SsodClient):
                 except (OSError, http.client.HTTPException, SsodError) as error:
                     problems[address] = error
                 else:
-                    is_provisional, is_after_refusal = "holdfast-provisional" in response.headers, any(each.status == 409 for _, each in answers.values())
+                    is_provisional, is_after_refusal = "holdfast-provisional" in response.headers, any(each.status == 409 for _unused, each in answers.values())
                     answer = judge_answer(response.status, content, seen, is_provisional=is_provisional, is_after_refusal=is_after_refusal)
                     if answer.is_final:
                         for earlier, _answer in answers.values():

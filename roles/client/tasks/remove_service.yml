@@ -4,7 +4,7 @@
   ansible.builtin.shell: |
     for second in $(seq 120); do
       systemctl is-active --quiet {{ _sso_client_service }} || exit 0
-      grep -qsE '"(is_busy|can_revert)":true' {{ _sso_client_state }}/state.json || exit 0
+      grep -qs -e '"is_busy":true' -e '"can_revert":true' {{ _sso_client_state }}/state.json || exit 0
       sleep 1
     done
     echo unfinished
