@@ -13,3 +13,4 @@ bugfixes:
   - cluster - a slow login no longer counts as a difference between the members' clocks.
   - deliveries - a configuration that the servers refuse no longer holds up the others of its application.
   - remove_server - wipes a server whose state directory is a mount point, and does not report a failed wipe as done.
+  - ssod - a standby that restarts no longer lets local callers wait for a dead master.

@@ -107,3 +107,18 @@ def test_socket_whose_file_is_gone_is_replaced(systemd: FakeSystemd) -> None:
     systemd.server.wait_until_it_answers()
     systemd.read_messages()
     assert (len(systemd.stored), len(before & set(systemd.stored))) == (2, 1)
+
+
+def test_caller_of_a_standby_does_not_wait_for_a_dead_master(fleet: Callable[..., Fleet]) -> None:
+    managers = {}
+    m1, m2 = fleet("m1", "m2", prepare=lambda server: managers.update({server.name: FakeSystemd(server)})).servers
+    ciphertext = m2.encrypt(b"value")
+    for name in ("m2", "m1"):
+        managers[name].stop()
+    with socket.create_server(("127.0.0.1", m1.port)):  # it never answers
+        managers["m2"].start()
+        assert m2.decrypt(ciphertext) == b"value"
+        assert "no answer from m1" not in m2.log.read_text()
+    for manager in managers.values():
+        for each in (manager.notify, *manager.stored.values()):
+            each.close()

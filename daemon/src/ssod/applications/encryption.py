@@ -68,7 +68,8 @@ class EncryptionService(ServiceBase):
         try:
             return self._node.keyring_for_encryption()
         except MasterLost:
-            if self._node.clock.monotonic() - self._probed_at < MIN_MASTER_PROBE_GAP_SECONDS:
+            # During a restart, all other callers would wait for this probe.
+            if self._node.is_stopping or self._node.clock.monotonic() - self._probed_at < MIN_MASTER_PROBE_GAP_SECONDS:
                 raise
         await self.probe_master()
         return self._node.keyring_for_encryption()

@@ -114,6 +114,9 @@ class Daemon:
         self._spawn(self._run_systemd_watchdog())
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
+                if do_callers_wait and await self._is_ready_without_master():
+                    do_callers_wait = False
+                    await self._endpoints.serve_local_callers()
                 await ha.fetcher.refresh()
                 await self._server.services.offline.step()
                 if not self._context.policy.is_copied:
@@ -126,6 +129,17 @@ class Daemon:
             await self._endpoints.serve_local_callers()
         self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
+
+    async def _is_ready_without_master(self) -> bool:
+        """Whether this server can decrypt, and the database shows that the master is gone. Asking a dead host takes seconds."""
+        node = self._context.node
+        if node.keyring is None or await self._context.ha.node_sync.sync() is None:
+            return False
+        if node.state.master == node.state.server or not node.health.is_master_unconfirmed:
+            return False
+        with suppress(SsodError):
+            await self._context.policy.reload()
+        return self._context.policy.is_loaded()
 
     def _start_loops(self) -> None:
         context, dispatcher = self._context, self._dispatcher
