@@ -31,3 +31,4 @@ bugfixes:
   - ssod - without the database, removing one user no longer stops the application for the others.
   - ssod - ``application rollback`` leaves pending values alone.
   - ssod - a prune waits until each server has re-encrypted the rows that only its local copy has.
+  - ssod - a promotion after a rollback no longer fails if another server reports a higher epoch meanwhile.

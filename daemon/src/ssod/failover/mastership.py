@@ -3,12 +3,13 @@
 import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import NO_ROLE_REQUIRED
+from ssod.access.authorizer import NO_ROLE_REQUIRED, Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.ha.events import Deactivated
-from ssod.core.ha.hints import HINT_STOP_DUPLICATE_SERVER
+from ssod.core.ha.hints import HINT_PROMOTE_AFTER_RESTORE, HINT_STOP_DUPLICATE_SERVER
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Environment
@@ -49,6 +50,14 @@ class DeactivationResult(NamedTuple):
     epoch: int
 
 
+class _EpochTooLow(MastershipUnconfirmed):
+    """The database names this server as the master of `epoch`, but a late ledger has shown a higher one."""
+
+    def __init__(self, epoch: int, reason: str) -> None:
+        super().__init__(reason, next_step=HINT_PROMOTE_AFTER_RESTORE)
+        self.epoch = epoch
+
+
 class MastershipService(ServiceBase):
     def __init__(self, context: ServiceContext, repository: MastershipRepository, eligibility: MasterEligibilityChecker) -> None:
         super().__init__(context)
@@ -81,48 +90,57 @@ class MastershipService(ServiceBase):
                 "after_restore is for a dry run: a server without the master secret cannot become the master",
                 next_step="restore the backup first (`ssoctl secret restore FILE`), then activate without after_restore",
             )
+        activate = partial(self._activate, permit, dry_run=dry_run, after_restore=after_restore)
         async with self._lock:
-            node = self._node
-            environment = await self._sync_with_peers()
-            if environment is not None and node.recheck_mastership() is Mastership.ACTIVE:
-                return False, []
-            failed = await self._activation_problems(environment, after_restore=after_restore)
-            database = await self._database_problems(environment)
-            next_step = HINT_FIX_CONDITIONS if node.settings.may_become_master else HINT_PROMOTE_PLAIN_SERVER
-            if environment is not None and expected_epoch is not None and expected_epoch != environment.epoch:
-                stale = StaleEpoch(expected_epoch, environment.epoch, environment.master)
-                failed.append(stale.detail)
-                next_step = stale.next_step or next_step
-            if failed:
-                raise ActivationRefused(
-                    f"{node.state.server} cannot become the master, and nothing was changed",
-                    next_step=next_step if node.has_mandate else HINT_USE_CLUSTER,
-                    conditions=[*failed, *database],
-                )
-            if database or environment is None:  # only the database prevents the activation
-                raise DatabaseUnavailable(
-                    f"{node.state.server} cannot become the master yet, and nothing was changed",
-                    next_step="fix the listed problem, then activate again",
-                    conditions=database,
-                )
-            if dry_run:
-                return True, []
-            permit.audit("activate master", node.state.server, node.key_id or "")
-            with self._mark_activating():
-                epoch = await self._executor(
-                    self._repository.activate_master,
-                    node.state.server,
-                    environment.epoch,
-                    environment.current_key_id,
-                    node.state.epoch,
-                )
-                await self._start_epoch(environment, epoch)
-            # Do not wait for an answer of the earlier master, which may be down.
-            notifications = {name: task for name, task in self._notifier.last_broadcast.items() if name != environment.master}
-            names = sorted({node.state.server, *notifications})
-            replies = await self._notifier.collect_replies(names, notifications, NOTICE_REPLY_WAIT_SECONDS)
-            await self._heartbeat.report()
-            return True, replies
+            try:
+                return await activate(expected_epoch)
+            except _EpochTooLow as error:  # the next epoch is above the one that this server has just learnt
+                return await activate(error.epoch)
+
+    async def _activate(
+        self, permit: Permit, expected_epoch: int | None, *, dry_run: bool, after_restore: bool
+    ) -> tuple[bool, list[MasterNoticeResult]]:
+        node = self._node
+        environment = await self._sync_with_peers()
+        if environment is not None and node.recheck_mastership() is Mastership.ACTIVE:
+            return False, []
+        failed = await self._activation_problems(environment, after_restore=after_restore)
+        database = await self._database_problems(environment)
+        next_step = HINT_FIX_CONDITIONS if node.settings.may_become_master else HINT_PROMOTE_PLAIN_SERVER
+        if environment is not None and expected_epoch is not None and expected_epoch != environment.epoch:
+            stale = StaleEpoch(expected_epoch, environment.epoch, environment.master)
+            failed.append(stale.detail)
+            next_step = stale.next_step or next_step
+        if failed:
+            raise ActivationRefused(
+                f"{node.state.server} cannot become the master, and nothing was changed",
+                next_step=next_step if node.has_mandate else HINT_USE_CLUSTER,
+                conditions=[*failed, *database],
+            )
+        if database or environment is None:  # only the database prevents the activation
+            raise DatabaseUnavailable(
+                f"{node.state.server} cannot become the master yet, and nothing was changed",
+                next_step="fix the listed problem, then activate again",
+                conditions=database,
+            )
+        if dry_run:
+            return True, []
+        permit.audit("activate master", node.state.server, node.key_id or "")
+        with self._mark_activating():
+            epoch = await self._executor(
+                self._repository.activate_master,
+                node.state.server,
+                environment.epoch,
+                environment.current_key_id,
+                node.state.epoch,
+            )
+            await self._start_epoch(environment, epoch)
+        # Do not wait for an answer of the earlier master, which may be down.
+        notifications = {name: task for name, task in self._notifier.last_broadcast.items() if name != environment.master}
+        names = sorted({node.state.server, *notifications})
+        replies = await self._notifier.collect_replies(names, notifications, NOTICE_REPLY_WAIT_SECONDS)
+        await self._heartbeat.report()
+        return True, replies
 
     async def take_over(self, call: Call, epoch: int, reason: str, write: Callable[[], int | None]) -> int | None:
         """Replace a lost master automatically. The epoch is a number that rises with each change of master: `epoch` is that of the
@@ -199,6 +217,8 @@ class MastershipService(ServiceBase):
                 return
             if environment is not None and environment.master != self._node.state.server:
                 raise StaleEpoch(self._node.state.epoch, environment.epoch, environment.master)
+            if environment is not None and environment.epoch < self._node.state.epoch:
+                raise _EpochTooLow(environment.epoch, self._node.state.reason)
             if not self._node.has_mandate:
                 raise MastershipUnconfirmed(self._node.settings.mandate.missing_reason(), next_step=HINT_USE_CLUSTER)
             left = deadline - self._node.clock.monotonic()
