@@ -2,12 +2,16 @@
 
 import asyncio
 from collections.abc import Iterable
+from functools import partial
 
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import PeerFailed, PeerRefusedAsRevoked, Peers
 from ssod.core.ha.newer_database import UNKNOWN_EPOCH, PeerEpoch, find_highest_epoch
-from ssod.core.ha.state import Mastership
+from ssod.core.ha.state import Mastership, is_from_before_restore
 from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import ServerRecord
+from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.followers import FollowerTracker
 from ssod.node.state import Node
 
@@ -20,9 +24,12 @@ SERVERS_PER_CHECK = 4
 class DatabaseCheck:
     """Each check returns whether its result has changed. The caller must then read the database again."""
 
-    def __init__(self, node: Node, database: Database, peers: Peers, followers: FollowerTracker) -> None:
+    def __init__(
+        self, node: Node, database: Database, executor: BlockingExecutor, peers: Peers, followers: FollowerTracker
+    ) -> None:
         self._node = node
         self._database = database
+        self._read_environment = partial(executor, EnvironmentRepository(database).read)
         self._peers = peers
         self._followers = followers
         self._last_asked = node.state.server
@@ -71,13 +78,29 @@ class DatabaseCheck:
         servers = {name: each for name, each in node.view.enrolled.items() if name in asked and name != node.state.server}
         if (known := self._database.newer) is not None:  # after a restart, this server may know no other one
             servers[known.server] = ServerRecord(known.server, known.address, False, None, None, None, None, None, None)
-        return self._apply(await asyncio.gather(*map(self._ask, servers.values())))
+        answers = await self._ask_all(servers.values())
+        if not self._database.is_outdated and (own := node.view.last_known) is not None:
+            answers = [each for each in answers if each.epoch > own.epoch]
+            if answers and not is_from_before_restore(own.epoch, max(answers).epoch):
+                answers = await self._ask_again([servers[each.server] for each in answers])
+        return self._apply(answers)
+
+    async def _ask_again(self, servers: Iterable[ServerRecord]) -> list[PeerEpoch]:
+        """Those that are still ahead after a read of this database. A failover may have lost the epoch, and the server with it."""
+        try:
+            own = await self._read_environment()
+        except DatabaseUnavailable:
+            return []
+        return [each for each in await self._ask_all(servers) if each.epoch > own.epoch]
+
+    async def _ask_all(self, servers: Iterable[ServerRecord]) -> list[PeerEpoch]:
+        return [each for each in await asyncio.gather(*map(self._ask, servers)) if each is not None]
 
     def _apply(self, answers: Iterable[PeerEpoch | None]) -> bool:
         """The next transaction compares the epochs, so a promotion between two reads causes no refusal."""
-        known, own = self._database.newer, self._node.view.last_known
+        known = self._database.newer
         highest = find_highest_epoch([each for each in answers if each is not None], known)
-        if highest is None or highest == known or (known is None and own is not None and highest.epoch <= own.epoch):
+        if highest is None or highest == known:
             return False
         self._database.refuse_if_older(highest)
         return True

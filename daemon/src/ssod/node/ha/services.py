@@ -47,7 +47,7 @@ class HaServices:
         self.notifier = PeerNotifier(node, peers, self.followers)
         self.lease = MasterLease(node, self.mastership_repository, keyring_store, executor, warn, self.notifier)
         self.heartbeat = Heartbeat(node, self.servers, audit, executor, warn, ports.record_certificate)
-        self.database_check = DatabaseCheck(node, ports.database, peers, self.followers)
+        self.database_check = DatabaseCheck(node, ports.database, executor, peers, self.followers)
         self.ledger_sync = LedgerSync(
             node, ledger_store, keyring_store, peers, self._sync_and_wait, self.database_check.note_refusal
         )
