@@ -26,16 +26,23 @@
         name: holdfast.sso.server
         tasks_from: remove
 
+# If all hosts of a play fail, Ansible ends the run. The servers are here so that the wipe and the rotation still follow.
 - name: Block the server in the SSO database
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database', 'sso_servers') }}"
   become: true
   strategy: linear
   gather_facts: false
   vars: *fast
   tasks:
-    - name: Leave out the hosts that are not members of the database cluster
+    - name: Leave out the hosts without a database, and those that are not members of the database cluster
       ansible.builtin.meta: end_host
-      when: sso_topology | default('') == 'database_cluster' and inventory_hostname in _sso_leaving.skipped | default([])
+      when: >-
+        'sso_database' not in group_names
+        or (sso_topology | default('') == 'database_cluster' and inventory_hostname in _sso_leaving.skipped | default([]))
+
+    - name: Note that this host must block the server
+      ansible.builtin.set_fact:
+        _sso_admits_removed_server: true
 
     - name: Check whether the database's host allows pipelining
       holdfast.sso.server_info:
@@ -46,6 +53,10 @@
         name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
         tasks_from: certificates
       when: sso_database_engine | default('postgresql') == 'postgresql'
+
+    - name: Note that it has done so
+      ansible.builtin.set_fact:
+        _sso_admits_removed_server: false
 
 - name: Wipe the removed server
   hosts: sso_servers

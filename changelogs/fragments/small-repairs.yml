@@ -14,3 +14,4 @@ bugfixes:
   - deliveries - a configuration that the servers refuse no longer holds up the others of its application.
   - remove_server - wipes a server whose state directory is a mount point, and does not report a failed wipe as done.
   - ssod - a standby that restarts no longer lets local callers wait for a dead master.
+  - remove_server - wipes the server and rotates the secret even if ssh to the only host of the database fails.

@@ -75,3 +75,10 @@ def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environme
 
 def test_removing_it_again_changes_nothing(env: Environment) -> None:
     assert env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no").changed == 0
+
+
+def test_removal_goes_on_if_ssh_to_the_only_database_host_fails(env: Environment, tmp_path: Path) -> None:
+    (closed := tmp_path / "closed.yml").write_text("all: {hosts: {m1: {ansible_port: 1}}}")
+    with env.using(inventories=[*env.inventories, closed]):
+        removal = env.run_failing_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no")
+    assert (removal.code, "stopped and wiped" in removal.text, "its PostgreSQL still lets s2 in" in removal.text) == (4, True, True)

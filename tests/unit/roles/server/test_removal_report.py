@@ -15,11 +15,10 @@ from ansible.template import Templar, trust_as_template
 TEMPLATE = pathlib.Path(__file__).resolve().parents[4] / "roles/server/templates/removed.txt.j2"
 
 
-@pytest.mark.parametrize(("remaining", "words"), [(["m1", "s1"], "stopped and wiped"), (["m1"], "NOT completely wiped")])
-def test_host_counts_as_wiped_only_if_no_task_has_failed(remaining: list[str], words: str) -> None:
+def report(remaining: list[str], *, is_admitted: bool = False) -> str:
     variables = {
-        "groups": {},
-        "hostvars": {"s1": {"__sso_wipe": {"rc": 0}}},
+        "groups": {"sso_database": ["db1"]},
+        "hostvars": {"s1": {"__sso_wipe": {"rc": 0}}, "db1": {"_sso_admits_removed_server": is_admitted}},
         "ansible_check_mode": False,
         "ansible_play_hosts": remaining,
         "sso_removed_server": "s1",
@@ -29,4 +28,14 @@ def test_host_counts_as_wiped_only_if_no_task_has_failed(remaining: list[str], w
         "_sso_summary": {"enrolled": []},
         "__sso_removed": {"changed": True},
     }
-    assert f"the host: {words}" in Templar(DataLoader(), variables).template(trust_as_template(TEMPLATE.read_text(encoding="utf-8")))
+    return Templar(DataLoader(), variables).template(trust_as_template(TEMPLATE.read_text(encoding="utf-8")))
+
+
+@pytest.mark.parametrize(("remaining", "words"), [(["m1", "s1"], "stopped and wiped"), (["m1"], "NOT completely wiped")])
+def test_host_counts_as_wiped_only_if_no_task_has_failed(remaining: list[str], words: str) -> None:
+    assert f"the host: {words}" in report(remaining)
+
+
+@pytest.mark.parametrize("is_admitted", [True, False])
+def test_database_host_that_is_no_server_is_named_if_it_has_not_blocked_the_server(is_admitted: bool) -> None:
+    assert ("its PostgreSQL still lets s1 in" in report(["m1", "s1"], is_admitted=is_admitted)) == is_admitted
