@@ -78,8 +78,9 @@ def delivery_errors(output: str, names: t.Collection[str]) -> list[str]:
 
 
 def list_pending(output: str, names: t.Collection[str]) -> list[str]:
-    """What is still to come for the units of these deliveries."""
-    found = (parse_status(output) or {}).get("deliveries", ())
+    """What is still to come for the units of these deliveries. A stopped service does nothing more."""
+    status = parse_status(output)
+    found = status["deliveries"] if status and status["is_running"] else ()
     return [f"{each['name']}: {each['detail']}" for each in found if each["name"] in names and each["state"] == "pending"]
 
 

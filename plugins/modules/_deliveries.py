@@ -214,8 +214,9 @@ def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
     if request.checked and (refusals := host.check(request.checked)):
         return {"refusals": refusals}
     plan = request.plan
-    if removed := deliveries.list_removed(request.earlier_document, plan["document"] if plan else ""):
-        host.wait_for_units(host.read_status(), removed)  # afterwards, their old files cannot come back
+    removed = deliveries.list_removed(request.earlier_document, plan["document"] if plan else "")
+    if removed and (pending := deliveries.list_pending(host.wait_for_units(host.read_status(), removed), removed)):
+        return {"refusals": ["these old files could not come back after the removal. Run this again when their units have settled", *pending]}
     status, failures = try_plan(host, request) if plan else ("", [])
     if failures:
         # A failed entry would hold back the other files of its unit, and a missing credential would keep the unit from starting.

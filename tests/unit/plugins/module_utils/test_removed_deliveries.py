@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import list_removed
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import list_pending, list_removed
 
 
 def document(names: str) -> str:
@@ -19,3 +19,9 @@ def document(names: str) -> str:
 @pytest.mark.parametrize(("before", "after", "removed"), [("", "a", ""), ("a", "a", ""), ("ab", "bc", "a"), ("ab", "", "ab")])
 def test_only_deliveries_that_the_new_plan_lacks_are_removed(before: str, after: str, removed: str) -> None:
     assert list_removed(document(before), document(after)) == set(removed)
+
+
+@pytest.mark.parametrize(("is_running", "pending"), [(True, ["a: watching"]), (False, [])])
+def test_stopped_service_holds_up_no_removal(is_running: bool, pending: list[str]) -> None:
+    status = {"is_running": is_running, "deliveries": [{"name": "a", "state": "pending", "detail": "watching"}]}
+    assert list_pending(json.dumps(status), {"a"}) == pending
