@@ -6,10 +6,12 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 
 from ansible.errors import AnsibleError
 from ansible.inventory.group import Group
+from ansible.inventory.host import Host
 from ansible.utils.display import Display
 from ansible.vars.plugins import get_vars_from_inventory_sources
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import first_dns_name, load_certificates
@@ -60,7 +62,7 @@ class ActionModule(ControlNodeAction):
                 _read_back(reader, options["application"], found.configs)
         except SsodError as error:
             return {**result, "failed": True, "msg": f"The values are stored, but lookups do not work yet: {error.full_message()}"}
-        unused = find_unused_definitions(self._read_group_variables(), hosts, options["prefix"], options["names"])
+        unused = find_unused_definitions(self._read_definitions(hosts), hosts, options["prefix"], options["names"])
         for warning in found.warnings + unused + ([] if readers else [NO_CERTIFICATE]):
             Display().warning(warning)
         lines = list(found.lines.values())
@@ -83,14 +85,17 @@ class ActionModule(ControlNodeAction):
                 readers[paths] = remote_reader(paths, endpoints, self._loader)
         return readers
 
-    def _read_group_variables(self) -> dict[str, t.Mapping[str, t.Any]]:
-        """What the files of each group define, whether or not a host gets it."""
+    def _read_definitions(self, hosts: t.Iterable[str]) -> dict[str, t.Mapping[str, t.Any]]:
+        """What the files of each group and host define, whether or not a host gets it. A user's playbook may lie in the working directory."""
         sources, found = self._task_vars["ansible_inventory_sources"], {}
-        for name in self._task_vars["groups"]:
-            try:
-                found[name] = get_vars_from_inventory_sources(self._loader, sources, [Group(name)], "task")
-            except AnsibleError:
-                Display().warning(f"NOT IMPORTED: this run cannot read group_vars/{name}, which may have another vault password")
+        owners = {f"group_vars/{name}": Group(name) for name in self._task_vars["groups"]} | {f"host_vars/{name}": Host(name) for name in hosts}
+        is_inventory = any(os.path.realpath(each if os.path.isdir(each) else os.path.dirname(each)) == os.getcwd() for each in sources)
+        for prefix, directories in {"": sources, "./": [] if is_inventory else [os.getcwd()]}.items():
+            for name, owner in owners.items():
+                try:
+                    found[prefix + name] = get_vars_from_inventory_sources(self._loader, directories, [owner], "task")
+                except AnsibleError:
+                    Display().warning(f"NOT IMPORTED: this run cannot read {prefix}{name}, which may have another vault password")
         return found
 
 

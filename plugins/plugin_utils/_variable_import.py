@@ -80,9 +80,9 @@ def find_variables(hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, na
 
 
 def find_unused_definitions(
-    groups: t.Mapping[str, t.Mapping[str, t.Any]], hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, names: t.Collection[str]
+    files: t.Mapping[str, t.Mapping[str, t.Any]], hosts: t.Mapping[str, t.Mapping[str, t.Any]], prefix: str, names: t.Collection[str]
 ) -> list[str]:
-    """Warnings of the values in `groups` that none of the `hosts` gets. A line would replace such a value, although it is not stored."""
+    """Warnings of the values in `files` that none of the `hosts` gets. A line would replace such a value, although it is not stored."""
 
     def is_used(name: str, value: object) -> bool:
         try:
@@ -93,9 +93,9 @@ def find_unused_definitions(
         return any(name in each and (is_template or _to_plain(each[name]) == plain) for each in hosts.values())
 
     warnings = []
-    for group, variables in groups.items():
+    for file, variables in files.items():
         if unused := [name for name, value in variables.items() if (name in names or (prefix and name.startswith(prefix))) and not is_used(name, value)]:
-            warnings.append(f"NOT IMPORTED: no host of this run gets these values of group_vars/{group}, so keep them there: {', '.join(unused)}")
+            warnings.append(f"NOT IMPORTED: no host of this run gets these values of {file}, so keep them there: {', '.join(unused)}")
     return warnings
 
 

@@ -101,6 +101,15 @@ def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop
     assert not re.search(r"changed=[1-9]", laptop.run(store))
 
 
+def test_values_beside_the_playbook_are_imported_or_named(jobs: Jobs, laptop: Laptop) -> None:
+    jobs.write("group_vars/web.yml", {"beside": "shared"})
+    jobs.write(f"host_vars/{WEB[0]}.yml", {"beside": "own"})
+    command = "ansible-playbook holdfast.sso.import_variables --check -i inventory -e sso_application=beside -e sso_variables=beside"
+    assert f"./host_vars/{WEB[0]}, so keep them there" in " ".join(laptop.run(f"{command} -e @group_vars/web.yml").split())
+    printed = laptop.run(f"touch none.ini; {command} -i none.ini; rm -r none.ini group_vars host_vars")
+    assert (f"main.{WEB[0]}" in printed, "NOT IMPORTED" in printed) == (True, False)
+
+
 def test_values_of_each_host_move_in_one_run(jobs: Jobs, laptop: Laptop) -> None:
     (laptop.inventory / "group_vars/ungrouped.yml").write_bytes(laptop.vault.encrypt(f"own_keys: [{CANARY}]"))
     printed = laptop.run("ansible-playbook holdfast.sso.import_variables -i inventory -e sso_application=billing -e sso_variables=own_keys")

@@ -65,7 +65,7 @@ def test_unfit_variable_is_refused_without_its_value(hosts: dict[str, t.Any], na
 def test_value_that_no_host_gets_is_named() -> None:
     groups = {"all": {"v_a": "de{%fault", "v_b": [trust_as_template("{{ x }}")], "other": 1}, "web": {"v_a": "own"}, "empty": {"v_c": "canary"}}
     warnings = find_unused_definitions(groups, {"web1": {"v_a": "own", "v_b": "x"}}, "v_", [])
-    assert [each.partition("group_vars/")[2] for each in warnings] == ["all, so keep them there: v_a", "empty, so keep them there: v_c"]
+    assert [each.partition("values of ")[2] for each in warnings] == ["all, so keep them there: v_a", "empty, so keep them there: v_c"]
 
 
 def test_nothing_is_imported_without_a_prefix_or_a_name() -> None:
