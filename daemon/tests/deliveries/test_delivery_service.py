@@ -175,3 +175,29 @@ def test_position_of_the_newest_value_outlasts_a_kill_and_a_revert(seconds: floa
     world.advance(60)
     assert world.service is not None
     assert (world.files["password"], world.service.delivered_position(DB)) == ("first", Position(2))
+
+
+def test_revert_does_not_remove_a_file_that_was_put_back() -> None:
+    world = World(Settings(restart_seconds=None))
+    world.write("colour", None)
+    while not world.actions:
+        world.advance(0.5)
+    world.crash()
+    world.advance(100)
+    assert (world.files, world.works) == (world.stored, True)
+
+
+def test_daemon_that_is_gone_has_failed_although_its_unit_stays_active() -> None:
+    world = World(Settings(restart_seconds=None, remains_active=True))
+    change_password(world, "wrong", is_right=False)
+    world.advance(60)
+    assert (world.works, world.status()["password"]) == (True, "reverted")
+
+
+def test_failed_job_is_started_only_once() -> None:
+    world = World(Settings(restart_seconds=None, is_job=True))
+    world.is_broken = True
+    world.crash()
+    change_password(world, "second")
+    world.advance(600)
+    assert (len(world.actions), world.status()["password"]) == (1, "unit-failed")

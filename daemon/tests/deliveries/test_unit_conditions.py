@@ -85,3 +85,25 @@ def test_service_with_a_socket_is_idle_only_after_a_long_run(shown: str, run: Ru
 def test_only_the_chosen_parts_count() -> None:
     target = UnitView("running", parts={"a": UnitView("running", 2), "b": UnitView("failed", 5), "c": UnitView("stopped")})
     assert (target.with_parts({"a", "c"})[:2], target.with_parts({"a", "b"})[:2]) == (("running", 2), ("failed", 7))
+
+
+@pytest.mark.parametrize(
+    ("shown", "times", "condition"),
+    [
+        pytest.param("ActiveState=inactive Result=success", (1, 2, 4, 3), "ended", id="the process ends first"),
+        pytest.param("ActiveState=inactive Result=success", (1, 2, 3, 4), "stopped", id="the stop comes first"),
+        pytest.param("ActiveState=failed Result=exit-code", (1, 2, 3, 4), "stopped", id="an error at the stop"),
+        pytest.param("ActiveState=failed Result=watchdog", (1, 2, 3, 4), "failed", id="systemd has ended it"),
+        pytest.param("ActiveState=failed Result=exit-code", (5, 2, 3, 6), "failed", id="this run was never active"),
+    ],
+)
+def test_times_decide_if_the_journal_has_no_job(shown: str, times: tuple[int, ...], condition: str) -> None:
+    events = zip(("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit"), times, strict=True)
+    assert judge(shown + "".join(f" {name}TimestampMonotonic={time}" for name, time in events), Journal()).condition == condition
+
+
+@pytest.mark.parametrize(
+    ("part", "condition"), [(UnitView("failed"), "failed"), (UnitView("running", 1), "failed"), (UnitView("stopped"), "stopped")]
+)
+def test_unit_that_has_stopped_with_a_failed_part_has_failed(part: UnitView, condition: str) -> None:
+    assert UnitView("stopped").bound_to([part]).condition == condition

@@ -32,7 +32,7 @@ Files = dict[str, str]
 @dataclass(frozen=True)
 class Settings:
     """`restart_seconds` is None if systemd does not restart the unit. A bad unit crashes after `crash_seconds`. With `is_part`, the
-    deliveries name a target, and the unit is one of its parts.
+    deliveries name a target, and the unit is one of its parts. With `remains_active`, systemd does not notice a crash.
     """
 
     verb: Verb = "restart"
@@ -43,6 +43,8 @@ class Settings:
     crash_seconds: float = 0.1
     start_seconds: float = 0.0
     is_part: bool = False
+    is_job: bool = False
+    remains_active: bool = False
 
 
 def has_pair(files: Files) -> bool:
@@ -130,6 +132,9 @@ class World:
 
     def _view(self) -> UnitView:
         unit = UnitView("starting" if self.is_starting else self.condition, self.restarts, self.started_at)
+        unit = unit._replace(is_job=self.settings.is_job)
+        if self.settings.remains_active and self.condition == "failed":
+            unit = unit._replace(condition="running", has_no_process=True)
         dependents = {"bound": UnitView("running")} if self.has_dependent else {}
         if not self.settings.is_part:
             return unit._replace(dependents=dependents)

@@ -13,14 +13,16 @@ from support.waiting import wait_for
 HOST, APPLICATION = "web2", "/v1/applications/kinds"
 # It gets the name of its file, and what to do with a wrong value.
 PROGRAM = 'grep -q wrong "/etc/kinds/$1" && eval "$2"; cp "/etc/kinds/$1" "/run/kinds/$1" && systemd-notify --ready && exec sleep infinity'
+DAEMON = "! grep -q wrong /etc/kinds/sysv && cp /etc/kinds/sysv /run/kinds && exec sleep infinity"
 
 
 def service(name: str, on_wrong_value: str = "exit 1", more: str = "") -> str:
     return f'[Service]\nExecStart=sh /etc/kinds/program {name} "{on_wrong_value}"\nType=notify\nNotifyAccess=all\n{more}\n'
 
 
+# systemd forgets a unit that has ended, unless another one names it, as a target names an enabled unit.
 UNITS = {
-    "kind-all.target": "[Unit]\nWants=kind-part.service\n",
+    "kind-all.target": "[Unit]\nWants=kind-part.service\nAfter=kind-quiet.service\n",
     "kind-part.service": service("part", more="Restart=on-failure\nRestartSec=5\n[Unit]\nPartOf=kind-all.target"),
     "kind-base.service": service("base"),
     r"kind-bound\x2dunit.service": "[Unit]\nBindsTo=kind-base.service\nAfter=kind-base.service\n[Service]\nExecStart=sleep infinity\n",
@@ -33,14 +35,18 @@ UNITS = {
     "kind-awaited.service": service("awaited", "systemd-notify --ready; sleep 1; exit 0", "[Unit]\nStartLimitIntervalSec=0"),
     "kind-flooded.socket": "[Socket]\nListenStream=/run/kinds/flooded.sock\n",
     "kind-flooded.service": service("flooded", "exit 1", "[Unit]\nStartLimitBurst=2"),
+    "kind-quiet.service": service("quiet", "systemd-notify --ready; exit 0", "LogLevelMax=warning"),
+    "kind-sysv.service": "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=sh -c 'sh /etc/kinds/daemon &'\n",
+    "kind-main.service": "[Unit]\nBindsTo=kind-helper.service\nAfter=kind-helper.service\n[Service]\nExecStart=sleep infinity\n",
+    "kind-helper.service": service("helper", "systemd-notify --ready; sleep 1; exit 1", "[Unit]\nPartOf=kind-main.service"),
     "kind-hangs.service": service("hangs", "sleep infinity", "TimeoutStartSec=infinity"),
     "kind-job.service": "[Service]\nType=oneshot\nExecStart=sleep infinity\n",
     "kind-recycles.service": "[Service]\nExecStart=sleep infinity\nRuntimeMaxSec=16\nRestart=always\n",
 }
 # Each file, and the unit that its delivery names.
-RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits"}
-RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded")}
-READERS = ("part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded")
+RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main"}
+RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv")}
+READERS = ("helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 
 
@@ -60,6 +66,7 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
     env.api("m1", "PUT", f"{APPLICATION}/config/constant", {"properties": {"value": "first"}})
     store(env, "first")
     env.ssh(HOST, "mkdir -p /etc/kinds /run/kinds; cat >/etc/kinds/program", stdin=PROGRAM.encode())
+    env.ssh(HOST, "cat >/etc/kinds/daemon", stdin=DAEMON.encode())
     for name, text in UNITS.items():
         env.ssh(HOST, f"cat >'/etc/systemd/system/{name}'", stdin=text.encode())
     units = " ".join(f"'{name}'" for name in UNITS)
@@ -87,7 +94,7 @@ def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environmen
     store(env, "wrong")
     expected = dict.fromkeys(RESTARTS, "reverted") | {"hangs": "pending", "job": "current", "checked": "failed", "recycles": "current"}
     wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
-    running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket} 'kind-bound\x2dunit' | sort -u"
+    running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket,quiet,main} 'kind-bound\x2dunit' | sort -u"
     wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
     store(env, "second")
     wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")
@@ -101,3 +108,13 @@ def test_planned_restarts_are_no_failure_but_a_failed_part_is(env: Environment, 
     assert read_states(clients)["recycles"] == "current"
     env.ssh(HOST, "systemctl kill --signal KILL kind-part")
     wait_for(lambda: "kind-part.service crashes" in clients.status(HOST)["/etc/kinds/part"]["detail"], "the status names the part")
+
+
+def test_restart_reaches_a_systemd_that_is_busy(env: Environment) -> None:
+    generator = "/run/systemd/system-generators/slow"
+    env.ssh(HOST, f"install -D /dev/stdin {generator}", stdin=b"#!/bin/sh\ntouch /run/kinds/reloading; sleep 5\n")
+    restart = "from ssod.deliveries.systemd import refresh_unit; refresh_unit('restart', 'kind-base')"
+    script = f"""rm /run/kinds/base; systemctl daemon-reload & until [ -e /run/kinds/reloading ]; do sleep 0.1; done
+        /opt/ssod/current/bin/python -c "{restart}"; rm {generator}; wait"""
+    env.ssh(HOST, script)
+    wait_for(lambda: env.host(HOST).file("/run/kinds/base").exists, "the unit has started again")

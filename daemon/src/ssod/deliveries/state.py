@@ -66,6 +66,7 @@ class PendingAction(msgspec.Struct, frozen=True):
     is_second_try   the unit has failed after a revert, so it gets the rejected files again
     check_problem   a check fails with the old files and with the new ones
     has_failed      the unit has failed since it last worked, which may have stopped its dependents
+    had_process     the unit had one before the change. A forking service may be active without
     """
 
     verb: Verb
@@ -79,6 +80,7 @@ class PendingAction(msgspec.Struct, frozen=True):
     is_second_try: bool = False
     check_problem: str = ""
     has_failed: bool = False
+    had_process: bool = False
 
 
 class State(msgspec.Struct, frozen=True):

@@ -4,7 +4,6 @@ import json
 import subprocess
 import tempfile
 from collections.abc import Sequence
-from contextlib import suppress
 
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Verb
@@ -17,17 +16,21 @@ COMMAND_TIMEOUT_SECONDS = 300
 RESTART_WAIT_SECONDS = 2
 # systemd 252 loads a credential of 873,000 bytes, and 257 one of 1 MiB.
 ALWAYS_LOADABLE_BYTES = 800_000
+# With --show-transaction, systemctl begins a line with this for each job that systemd has accepted.
+_ENQUEUED = b"Enqueued "
 
 
 class _TimedOut(DeliveryError):
-    pass
+    def __init__(self, message: str, stderr: bytes) -> None:
+        super().__init__(message)
+        self.stderr = stderr
 
 
 def _run(*command: str, content: bytes = b"", timeout: int = COMMAND_TIMEOUT_SECONDS) -> subprocess.CompletedProcess[bytes]:
     try:
         return subprocess.run(command, input=content, capture_output=True, timeout=timeout, check=False)  # noqa: S603
-    except subprocess.TimeoutExpired:
-        raise _TimedOut(f"{command[0]} has not ended within {timeout} s") from None
+    except subprocess.TimeoutExpired as error:
+        raise _TimedOut(f"{command[0]} has not ended within {timeout} s", error.stderr or b"") from None
     except OSError as error:
         raise DeliveryError(f"{command[0]} cannot be run: {error.strerror}") from None
 
@@ -142,9 +145,16 @@ def refresh_unit(verb: Verb, unit: str) -> None:
     """A slow restart goes on after this has returned. Raises DeliveryError."""
     if verb == "reload":
         _run_checked("systemctl", verb, "--", unit)
-    else:
-        with suppress(_TimedOut):
-            _run_checked("systemctl", verb, "--", unit, timeout=RESTART_WAIT_SECONDS)
+        return
+    try:
+        done = _run("systemctl", verb, "--show-transaction", "--", unit, timeout=RESTART_WAIT_SECONDS)
+    except _TimedOut as error:
+        if _ENQUEUED not in error.stderr:  # systemd was busy, for example with a daemon-reload
+            _run_checked("systemctl", verb, "--no-block", "--", unit)
+        return
+    if done.returncode != 0:
+        reason = b" ".join(line for line in done.stderr.splitlines() if not line.startswith(_ENQUEUED))
+        raise DeliveryError(f"`systemctl {verb} -- {unit}` has failed: {reason.decode(errors='replace')}")
 
 
 def start_units(units: Sequence[str]) -> None:

@@ -270,7 +270,8 @@ def _commit(group: Group, change: Change, stamps: Mapping[str, str], check_probl
     keeps_fallbacks = not change.is_quiet and unit_watch.can_revert(group, now)
     for name, offer in change.offers.items():
         record = group.records[name]
-        fallback = record.fallback or (record.undo if keeps_fallbacks else None)
+        was_removed = record.offer == offer.id and record.undo is not None and not record.undo.copy
+        fallback = record.fallback or (record.undo if keeps_fallbacks and not was_removed else None)
         group.update(name, undo=None, fallback=fallback, is_repaired=record.offer == offer.id)
         group.stamps[name] = stamps[name]
         _accept(group, name, offer, stamps[name])

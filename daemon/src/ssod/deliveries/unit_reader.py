@@ -66,7 +66,8 @@ def read_unit(unit: str) -> UnitView:
     parts = _follow(shown, [unit], (*_PARTS, *_DEPENDENTS) if unit.endswith(".target") else _PARTS)
     dependents = _follow(shown, _list_ties(shown, parts, _DEPENDENTS), (*_PARTS, *_DEPENDENTS))
     own = {unit, shown[unit].get("Id", unit)}
-    return views[unit]._replace(
+    view = views[unit].bound_to(views[name] for name in parts - own if own & _list_ties(shown, [name], ["BoundBy"]))
+    return view._replace(
         parts={name: views[name] for name in parts - own}, dependents={name: views[name] for name in dependents - own}
     )
 

@@ -57,6 +57,8 @@ def hurry(group: Group, now: Now) -> None:
 
 def note_unit(group: Group, seen: UnitView, now: Now) -> None:
     """A loop of crashes ends when the unit has run for longer than it did between them."""
+    if seen.has_no_process and seen.condition == "running" and group.pending is not None and group.pending.had_process:
+        seen = seen._replace(condition="ended")
     before, group.seen = group.unit, seen
     unit = group.unit
     if group.pending is not None and (unit.is_down or (unit.restarts > before.restarts and before.condition != "unknown")):
@@ -114,8 +116,10 @@ def schedule_action(group: Group, names: Collection[str], now: Now, *, can_rever
         due = now.monotonic
     check_problem = check_problem if verb == "restart" else ""  # a reload with bad files stops nothing
     pending = PendingAction(verb, spread, replaced_at=now.monotonic, can_revert=can_revert, check_problem=check_problem)
-    if before is not None:
-        pending = replace(pending, is_second_try=before.is_second_try, has_failed=before.has_failed)
+    if before is None:
+        pending = replace(pending, had_process=group.seen.condition == "running" and not group.seen.has_no_process)
+    else:
+        pending = replace(pending, is_second_try=before.is_second_try, has_failed=before.has_failed, had_process=before.had_process)
     _set_pending(group, pending, now, due)
     group.failure = ""
 
@@ -284,6 +288,10 @@ def _fail(group: Group, pending: PendingAction, reason: str, now: Now) -> None:
         group.pending, group.failure, group.is_urgent = replace(pending, is_watching=False), reason, True
         group.try_again(group.rejected)
         return
+    if group.seen.is_job:  # nobody expects its work to be done again and again
+        group.say(f"{reason}. Next: journalctl -u {group.rules.unit}", is_problem=True)
+        _finish(group)
+        return
     if pending.is_revert:
         group.say(f"{group.rules.unit} fails with the old files too, so it gets the newest ones", is_problem=True)
         group.is_urgent = True
@@ -314,5 +322,6 @@ def _revert(group: Group, now: Now) -> None:
     for name in names:
         record = group.records[name]
         group.update(name, undo=record.fallback, fallback=None, offer="", reverted=group.failure, incoming=record.versions)
-    group.pending = PendingAction(_choose_verb(group, names), 0.0, now.wall, is_revert=True, has_failed=True)
+    verb, had_process = _choose_verb(group, names), group.pending is not None and group.pending.had_process
+    group.pending = PendingAction(verb, 0.0, now.wall, is_revert=True, has_failed=True, had_process=had_process)
     group.failure, group.latest = "", now.monotonic

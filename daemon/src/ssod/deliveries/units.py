@@ -1,7 +1,7 @@
 """Judges the condition of a unit from what systemd shows of it."""
 
 import signal
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping
 from types import MappingProxyType
 from typing import Literal, NamedTuple, Protocol
 
@@ -12,6 +12,7 @@ Condition = Literal["running", "starting", "stopping", "restarting", "failed", "
 PROPERTIES = (
     *("ActiveState", "SubState", "Result", "Type", "RemainAfterExit", "TriggeredBy", "Job", "RuntimeMaxUSec"),
     *("NRestarts", "ExecMainCode", "ExecMainStatus", "InactiveExitTimestampMonotonic"),
+    *("ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic", "ExecMainExitTimestampMonotonic"),
 )
 # After repeated crashes, a unit must run this long before it counts as working (seconds).
 STABLE_SECONDS = 15.0
@@ -24,6 +25,7 @@ class UnitView(NamedTuple):
     """`restarts` counts those by systemd. With `recycles`, the last one was planned. `started_at` is by the monotonic clock.
     `problem` says why the condition is unknown.
     `quit_at` is the start of the last run, if a service with a socket has ended it early.
+    `is_job`: each start does some work, and ends. `has_no_process`: a forking service is active, but its daemon is not there.
 
     `parts` are restarted or reloaded with the unit, such as the services of a target. `dependents` stop if the unit fails.
     """
@@ -34,6 +36,8 @@ class UnitView(NamedTuple):
     problem: str = ""
     recycles: bool = False
     quit_at: float = 0.0
+    is_job: bool = False
+    has_no_process: bool = False
     parts: Mapping[str, "UnitView"] = MappingProxyType({})
     dependents: Mapping[str, "UnitView"] = MappingProxyType({})
 
@@ -49,6 +53,11 @@ class UnitView(NamedTuple):
         """Between two crashes, a unit can look healthy."""
         is_young = self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS
         return not self.recycles and (self.is_down or is_young)
+
+    def bound_to(self, parts: Iterable["UnitView"]) -> "UnitView":
+        """If one of these parts fails, systemd stops the unit. A person's stop would have stopped the part too."""
+        has_failed = any(each.is_down or each.condition == "ended" or (each.is_up and each.restarts) for each in parts)
+        return self._replace(condition="failed") if has_failed and self.condition == "stopped" else self
 
     def with_parts(self, names: Container[str]) -> "UnitView":
         """The unit and these parts as one unit, which is as bad as the worst of them."""
@@ -91,6 +100,8 @@ def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
     run = journal.read_last_run() if is_restarted else Run()
     is_planned = run.result == "success" or (run.result == "timeout" and properties.get("RuntimeMaxUSec") != "infinity")
     view = UnitView(condition, restarts, started_at / 1e6, recycles=is_planned and run.seconds >= STABLE_SECONDS)
+    has_no_process = (properties.get("Type"), properties.get("SubState")) == ("forking", "exited")
+    view = view._replace(is_job=_is_job(properties), has_no_process=has_no_process)
     # A service with a socket may end when it is idle. A waiting client starts it again at once, and systemd does not count that.
     if list_sockets(properties) and properties.get("Type") != "oneshot" and (run := journal.read_last_run()).has_quit_early:
         has_ended = properties.get("ActiveState") == "inactive" and condition == "stopped"
@@ -102,6 +113,19 @@ def list_sockets(properties: Mapping[str, str]) -> list[str]:
     return [name for name in properties.get("TriggeredBy", "").split() if name.endswith(".socket")]
 
 
+def _is_job(properties: Mapping[str, str]) -> bool:
+    return properties.get("Type") == "oneshot" and properties.get("RemainAfterExit") != "yes"
+
+
+def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
+    """LogLevelMax= hides the jobs from the journal. But at a stop, a unit ceases to be active before its process ends."""
+    events = ("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit")
+    started, entered, left, exited = (int(properties.get(f"{each}TimestampMonotonic") or 0) for each in events)
+    if (job := journal.read_last_job()) or not 0 < started <= min(entered, exited):
+        return job
+    return "stop" if left < exited and properties.get("Result") in ("success", "exit-code", "signal") else "start"
+
+
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
     state, is_oneshot = properties.get("ActiveState"), properties.get("Type") == "oneshot"
     if properties.get("SubState", "").startswith("auto-restart"):
@@ -110,14 +134,16 @@ def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Conditi
         return "stopping"
     if state == "activating" or properties.get("Job"):
         # A restart would kill a job halfway.
-        return "stopped" if is_oneshot and properties.get("RemainAfterExit") != "yes" else "starting"
+        return "stopped" if _is_job(properties) else "starting"
     if state == "failed":
         # systemd also sends SIGTERM, after a timeout. Then the result differs.
         is_terminated = (properties.get("ExecMainCode"), properties.get("ExecMainStatus")) in _TERMINATED
         is_terminated &= properties.get("Result") in ("exit-code", "signal")
-        last_job = journal.read_last_job()
+        last_job = _find_last_job(properties, journal)
         return "stopped" if last_job == "stop" or (is_terminated and not last_job) else "failed"
     if state == "inactive":
         runs_on_demand = is_oneshot or properties.get("TriggeredBy")
-        return "ended" if not runs_on_demand and journal.read_last_job() in ("start", "restart", "reload") else "stopped"
+        return (
+            "ended" if not runs_on_demand and _find_last_job(properties, journal) in ("start", "restart", "reload") else "stopped"
+        )
     return "running"
