@@ -201,3 +201,16 @@ def test_failed_job_is_started_only_once() -> None:
     change_password(world, "second")
     world.advance(600)
     assert (len(world.actions), world.status()["password"]) == (1, "unit-failed")
+
+
+@pytest.mark.parametrize("stops_after", [1, 5], ids=["before its restart", "during the watch"])
+def test_old_files_stay_while_the_unit_is_down_with_one_that_it_is_bound_to(stops_after: float) -> None:
+    world = World(Settings(crash_seconds=6, restart_seconds=None))
+    change_password(world, "wrong", is_right=False)
+    world.advance(stops_after)
+    world.condition, world.binding_changed_at = "stopped", float("inf")
+    world.advance(100)
+    world.binding_changed_at = float("-inf")
+    world.start_unit()
+    world.advance(60)
+    assert (world.works, world.status()["password"]) == (True, "reverted")

@@ -70,6 +70,7 @@ class World:
         self.loaded, self.restarts, self.started_at, self.edits_its_file = dict[str, str](), 0, 0.0, False
         self.actions: list[tuple[float, Verb, bool]] = []  # with whether the unit was working
         self.validations, self.target_started_at, self.has_dependent = 0, 0.0, True
+        self.binding_changed_at = float("-inf")
         self.service: DeliveryService | None = None
         self._due = 0.0
         self.start_unit()
@@ -132,7 +133,7 @@ class World:
 
     def _view(self) -> UnitView:
         unit = UnitView("starting" if self.is_starting else self.condition, self.restarts, self.started_at)
-        unit = unit._replace(is_job=self.settings.is_job)
+        unit = unit._replace(is_job=self.settings.is_job, binding_changed_at=self.binding_changed_at)
         if self.settings.remains_active and self.condition == "failed":
             unit = unit._replace(condition="running", has_no_process=True)
         dependents = {"bound": UnitView("running")} if self.has_dependent else {}

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.units import PROPERTIES, Run, UnitView, judge_unit, list_sockets
+from ssod.deliveries.units import PROPERTIES, Run, UnitView, find_last_change, judge_unit, list_sockets
 
 _PARTS, _DEPENDENTS = ("ConsistsOf", "PropagatesReloadTo"), ("RequiredBy", "BoundBy")
-_PROPERTIES = ("Id", "StateChangeTimestampMonotonic", *_PARTS, *_DEPENDENTS, *PROPERTIES)
+_PROPERTIES = ("Id", "BindsTo", "StateChangeTimestampMonotonic", *_PARTS, *_DEPENDENTS, *PROPERTIES)
 # The MESSAGE_ID of a unit's start, of a request to stop it, of its end without an error, and of its failure (systemd's catalog).
 _STARTED, _STOPPING, _ENDED, _FAILED = (
     "39f53479d3a045ac8e11786248231fbf",
@@ -57,6 +57,8 @@ class _Journal(NamedTuple):
 def read_unit(unit: str) -> UnitView:
     try:
         shown = _read_tied_units(unit)
+        bindings = sorted(_list_ties(shown, [unit], ["BindsTo"])) if shown[unit].get("ActiveState") != "active" else []
+        binding_changed_at = find_last_change(systemd.read_units(bindings, *_PROPERTIES).values() if bindings else ())
     except DeliveryError as error:
         return UnitView(problem=str(error))
     views = {
@@ -68,7 +70,9 @@ def read_unit(unit: str) -> UnitView:
     own = {unit, shown[unit].get("Id", unit)}
     view = views[unit].bound_to(views[name] for name in parts - own if own & _list_ties(shown, [name], ["BoundBy"]))
     return view._replace(
-        parts={name: views[name] for name in parts - own}, dependents={name: views[name] for name in dependents - own}
+        binding_changed_at=binding_changed_at if view.condition == "stopped" else view.binding_changed_at,
+        parts={name: views[name] for name in parts - own},
+        dependents={name: views[name] for name in dependents - own},
     )
 
 

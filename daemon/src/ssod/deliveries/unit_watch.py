@@ -192,6 +192,8 @@ def _act_if_due(group: Group, pending: PendingAction, now: Now) -> None:
         _begin_watch(group, pending, now)  # it has read the files by itself
     elif not is_due or unit.condition == "stopping" or (group.dirty and now.monotonic < group.latest):
         return
+    elif unit.may_return(now.monotonic):
+        group.due = now.monotonic + OPEN_POLL_SECONDS
     elif unit.condition == "unknown":
         group.pending = replace(pending, problem=unit.problem)
     elif not (seen.is_up or is_down):
@@ -260,7 +262,7 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     elif lost := _find_lost_dependents(group, pending):
         group.say(f"{name} runs again, so the units that have stopped with it are started: {', '.join(sorted(lost))}")
         group.next_job, group.dependents_started_for = Act(None, starts=lost), unit.started_at
-    elif unit.condition in ("starting", "stopping"):
+    elif unit.condition in ("starting", "stopping") or unit.may_return(now.monotonic):
         group.due = now.monotonic + group.rules.watch_seconds  # only systemd limits a start
     elif is_over and not (crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.watch_seconds):
         group.unit_retry = group.unit_retry if pending.is_revert else Backoff()

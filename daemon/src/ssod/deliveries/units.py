@@ -1,5 +1,6 @@
 """Judges the condition of a unit from what systemd shows of it."""
 
+import math
 import signal
 from collections.abc import Container, Iterable, Mapping
 from types import MappingProxyType
@@ -26,6 +27,7 @@ class UnitView(NamedTuple):
     `problem` says why the condition is unknown.
     `quit_at` is the start of the last run, if a service with a socket has ended it early.
     `is_job`: each start does some work, and ends. `has_no_process`: a forking service is active, but its daemon is not there.
+    `binding_changed_at`: the last change of the units in `BindsTo=` of a stopped unit. It is infinite while one of them starts.
 
     `parts` are restarted or reloaded with the unit, such as the services of a target. `dependents` stop if the unit fails.
     """
@@ -38,6 +40,7 @@ class UnitView(NamedTuple):
     quit_at: float = 0.0
     is_job: bool = False
     has_no_process: bool = False
+    binding_changed_at: float = -math.inf
     parts: Mapping[str, "UnitView"] = MappingProxyType({})
     dependents: Mapping[str, "UnitView"] = MappingProxyType({})
 
@@ -53,6 +56,10 @@ class UnitView(NamedTuple):
         """Between two crashes, a unit can look healthy."""
         is_young = self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS
         return not self.recycles and (self.is_down or is_young)
+
+    def may_return(self, now: float) -> bool:
+        """It may have stopped with a unit that it is bound to. That unit's revert then starts it again."""
+        return now < self.binding_changed_at + STABLE_SECONDS
 
     def bound_to(self, parts: Iterable["UnitView"]) -> "UnitView":
         """If one of these parts fails, systemd stops the unit. A person's stop would have stopped the part too."""
@@ -107,6 +114,15 @@ def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
         has_ended = properties.get("ActiveState") == "inactive" and condition == "stopped"
         return view._replace(condition="ended" if has_ended else condition, quit_at=run.started_at)
     return view
+
+
+def find_last_change(units: Iterable[Mapping[str, str]]) -> float:
+    """By the monotonic clock. It is infinite while one of the units starts."""
+    times = (
+        math.inf if each.get("ActiveState") == "activating" else int(each.get("StateChangeTimestampMonotonic") or 0) / 1e6
+        for each in units
+    )
+    return max(times, default=-math.inf)
 
 
 def list_sockets(properties: Mapping[str, str]) -> list[str]:
