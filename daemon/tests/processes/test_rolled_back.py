@@ -103,6 +103,7 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]
     code, output = ssoctl(m1, "database", "repair")
+    assert "a client that has a newer value goes back" in output
     assert (code, "cannot tell whether the SSO database has lost values" in output, output.split()[-1]) == (0, True, "unchanged")
     assert "repair database" in [json.loads(line)["act"] for line in m1.audit.read_text().splitlines()]
 

@@ -65,7 +65,8 @@ class RemoteReader(SsodClient):
             raise SsodError(
                 "outdated",
                 f"this run has got a newer value of {path.removeprefix('/v1/applications/').replace('/config/', '/')} than any server that answers has now",
-                "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`",
+                "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`."
+                " If its --dry-run does not list this value, store the value again first",
             )
         raise SsodUnreachable(
             "ssod-unreachable",

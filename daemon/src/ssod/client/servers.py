@@ -193,7 +193,8 @@ def _outdated_response(path: str) -> Response:
         "title": "the servers have only an older value",
         "status": 503,
         "detail": f"this reader has got a newer value of {application}/{name} than any server that answers has now",
-        "next": "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`",
+        "next": "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`."
+        " If its --dry-run does not list this value, store the value again first",
     }
     return Response(503, {}, json.dumps(document).encode())
 

@@ -89,6 +89,8 @@ def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
         echo(f"{'would write' if dry_run else 'wrote'} back {each}")
     if not result.changed and not result.lost and not (result.newer and result.newer.needs_decision):
         echo("the servers cannot tell whether the SSO database has lost values, mappings or new rights")
+        if not (result.newer and result.newer.silent_servers):
+            echo(f"a client that has a newer value {'would go' if dry_run else 'goes'} back to that of the database")
         echo("it has every rotation, revocation and withdrawal that the servers remember: unchanged")
     elif result.changed and not dry_run:
         echo("next: run backup_secret.yml, and repeat all other changes since the moment to which the database went back")
