@@ -16,6 +16,7 @@ breaking_changes:
   - ssod - an application that only the local copies have can be read, but not changed or listed, until you decide.
   - clients - ``ssod.client``, ``ssoctl``, the lookups and the deliveries refuse a configuration that is older than one that they have got,
     with ``outdated``, until somebody has decided about the restore.
+  - ssod - until you have decided about lost configurations, the removal of a running server is refused, because that destroys its local copy.
 minor_changes:
   - ssod - after a restore or a failover of the database, servers go on serving the newer configurations and applications from their local copies.
   - clients - all readers prefer a server that has its database. Configurations have a ``rank``, and answers without the database have the
@@ -32,3 +33,5 @@ bugfixes:
   - ssod - ``application rollback`` leaves pending values alone.
   - ssod - a prune waits until each server has re-encrypted the rows that only its local copy has.
   - ssod - a promotion after a rollback no longer fails if another server reports a higher epoch meanwhile.
+  - ssod - after a restore, ``rollback`` no longer makes a destroyed version current.
+  - ssod - a server that returns while there is no master asks the others for withdrawn rights.

@@ -184,6 +184,7 @@ def test_history_behaves_like_the_model(on_servers: Callable[[Scenario], None], 
         await define(master, "store", history={"versions": KEPT_VERSIONS})
         model = Model(master, other, seed)
         for _ in range(STEPS):
+            master.node.clock.seconds += 0.001  # the ledger names a destroyed version by its time
             await model.step()
             await model.compare()
         assert all(model.done[each] for each in ("write", "delete", "undelete", "rollback", "destroy", "rotate", "pruned secrets"))

@@ -54,6 +54,8 @@ def write_role_members(connection: SigningConnection, role: str, desired: frozen
     for row, lost in connection.signer.recall(connection, ROLE_MEMBERS, {}, is_whole_table=True).items():
         if row.key[0] == role and row.key[1] not in desired:
             connection.signer.withdraw([row_right(row)], lost.stamp)
+    role_right = row_right(RowId(ROLE_MEMBERS.name, (role,)))
+    connection.signer.withdraw_lost_rights(role_right, {f"{role_right}/{each}" for each in desired})
     if added := sorted(desired - before):
         connection.execute(
             insert(t.role_member), [connection.signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]

@@ -52,8 +52,10 @@ class RoleService:
         reject_joined_principals(sorted(desired - stored[role]))
         require_no_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}) | self._policy.configured_grants)
         before = stored[role]
-        has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in self._repository.rights.problems)
-        may_have_lost_members = self._repository.rights.lost_rows.is_likely  # those that `desired` omits are withdrawn
+        rights = self._repository.rights
+        has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in rights.problems)
+        # Those that `desired` omits are withdrawn.
+        may_have_lost_members = rights.lost_rows.is_likely or bool(rights.decisions.list_lost_rights())
         if (desired != before or has_rejected_rows or may_have_lost_members) and not dry_run:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.replace_role_members, role, desired)

@@ -76,7 +76,9 @@ def open_config_state(signer: RowSigner, state: RowState) -> OpenedConfig:
     assert state.row is not None  # noqa: S101  for the type checker
     plaintexts = signer.decrypt_values(CONFIGS, *state.row)
     signer.require(CONFIGS, *state.row, plaintexts)
-    return OpenedConfig(config_from_row(*state.row), plaintexts, state)
+    removed = signer.decisions.find_removed_fields(state.row.columns["application"], state) if state.is_lost else ()
+    envelopes = {field: each for field, each in state.row.values.items() if field not in removed}
+    return OpenedConfig(config_from_row(state.row.columns, envelopes), plaintexts, state)
 
 
 class ConfigRepository(Repository):

@@ -9,7 +9,7 @@ from sqlalchemy import select, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import Author
-from ssod.core.newest import RowState, newer_row_error
+from ssod.core.newest import RowState, newer_row_error, removed_field_key
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, application_to_row
@@ -83,6 +83,8 @@ def record_replacement(
         attributes=application_to_row(before, before.version),
         grants=add_grant_deletions(history, before.name, deleting),
     )
+    if not history.connection.signer.is_copying:  # a local copy may have lost values of these fields
+        history.connection.signer.withdraw(removed_field_key(before.name, each) for each in deleting if each != ALL_DATA_MARKER)
     change = change._replace(current=before.version, content=None if before.rejected else content)
     return history.record(before, "application", change, newest or _read_newest(history.connection, [before.name])[before.name])
 

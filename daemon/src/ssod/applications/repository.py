@@ -31,6 +31,7 @@ from ssod.db.applications import (
     DELETING_FIELD_PREFIX,
     application_from_row,
     application_from_verdict,
+    application_to_row,
     keep_masks,
     read_applications,
 )
@@ -161,22 +162,19 @@ class ApplicationRepository(Repository):
             served = application_from_verdict(newer.row.columns, connection.signer.inspect(APPLICATIONS, newer.row.columns))
             return keep_masks(served, stored)._replace(version=stored.version, rejected=stored.rejected)
 
-    def withdraw_lost_principals(self, desired: Application, *, dry_run: bool) -> list[tuple[str, str]]:
-        """Withdraw the users and administrators that only a lost definition has, so that `restore` does not bring them back.
-        Returns the role and the name of each.
-        """
+    def withdraw_lost_rights(self, desired: Application, *, dry_run: bool) -> list[str]:
+        """Withdraw the rights that only a lost definition has, so that `restore` does not bring them back. Returns their names."""
         with self._database.read_only_connection() if dry_run else self._database.write_transaction() as connection:
             signer, row = connection.signer, _read_application_row(connection, desired.name)
+            own_right = row_right(APPLICATIONS.row_id({"name": desired.name}))
+            kept = APPLICATIONS.rights_of(application_to_row(desired, desired.version))
+            rights = set(signer.withdraw_lost_rights(own_right, kept, dry_run=dry_run))
             newer = recall_definitions(connection, {desired.name: row and row._mapping}).get(desired.name)
-            if newer is None or newer.row is None:
-                return []
-            lost = application_from_verdict(newer.row.columns, signer.inspect(APPLICATIONS, newer.row.columns))
-            extra = [
-                (role, each) for role in PRINCIPAL_COLUMNS for each in getattr(lost, role) if each not in getattr(desired, role)
-            ]
-            own_right = row_right(APPLICATIONS.row_id(newer.row.columns))
-            signer.withdraw([] if dry_run else [detail_right(own_right, *each) for each in extra], newer.stamp)
-            return extra
+            if newer is not None and newer.row is not None:
+                lost = application_from_verdict(newer.row.columns, signer.inspect(APPLICATIONS, newer.row.columns))
+                rights |= {detail_right(own_right, role, each) for role in PRINCIPAL_COLUMNS for each in getattr(lost, role)} - kept
+                signer.withdraw([] if dry_run else rights, newer.stamp)
+            return sorted(each.removeprefix(f"{own_right}/") for each in rights)
 
     def is_outdated(self, name: str) -> bool:
         """Whether readers get a definition that the database has lost."""

@@ -86,22 +86,19 @@ class ApplicationService(ServiceBase):
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
         usage, plan = await self._plan(before, after, accept_loss=accept_loss)
         if not plan.changes:
-            return after, await self._withdraw_lost_principals(permit, right, after, dry_run=dry_run)
+            return after, await self._withdraw_lost_rights(permit, right, after, dry_run=dry_run)
         if dry_run:
             return after, plan
         permit.audit(right, after.name)
         return await self._store(permit, before, after, usage), plan
 
-    async def _withdraw_lost_principals(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> Plan:
-        withdraw = partial(self._repository.withdraw_lost_principals, after)
+    async def _withdraw_lost_rights(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> Plan:
+        withdraw = partial(self._repository.withdraw_lost_rights, after)
         extra = await self._executor(withdraw, dry_run=True)
         if extra and not dry_run:
             permit.audit(right, after.name)
             extra = await self._executor(withdraw, dry_run=False)
-        return Plan(
-            changes=[f"{each} is removed from the {role} of a definition that the database has lost" for role, each in extra],
-            destroys=[],
-        )
+        return Plan(changes=[f"{each} is withdrawn from a definition that the database has lost" for each in extra], destroys=[])
 
     async def restore(self, call: Call, before: Application | None, old: Application, *, dry_run: bool) -> Plan:
         """Make an old version of the definition the current one. Raises WouldLoseData if the history could not undo this."""

@@ -21,6 +21,9 @@ LOSS_PREFIX = "lost/"
 MAPPINGS_GENERATION_KEY = "decided/mapping"
 # The ledger names this many lost configurations. A further one stands for all configurations of its application.
 MAX_NAMED_LOSSES = 200
+_LOST_RIGHT_PREFIX = "lost right/"
+# The ledger never shrinks, so it names only this many rights of one restore.
+MAX_NAMED_RIGHTS = 1000
 
 HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
 
@@ -137,6 +140,25 @@ class Decisions(NamedTuple):
                 losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(rank, True))
         return losses
 
+    def has_undecided_loss(self) -> bool:
+        return any(self._rank_of_loss(key) >= self.generation for key in self.withdrawals if key.startswith(LOSS_PREFIX))
+
+    def list_lost_rights(self) -> dict[str, int]:
+        """The rights that only copies have and that nobody has withdrawn, with their ranks."""
+        keys = (key for key in self.withdrawals if key.startswith(_LOST_RIGHT_PREFIX))
+        ranks = {key.removeprefix(_LOST_RIGHT_PREFIX): self._rank_of_loss(key) for key in keys}
+        return {right: rank for right, rank in ranks.items() if rank and not self.has_withdrawn(right, rank)}
+
+    def describe_lost_rights(self, ranks: Mapping[str, int]) -> dict[str, Withdrawal]:
+        """What the ledger must say, so that a server without these rows can withdraw their rights too."""
+        named = self.list_lost_rights()
+        new = sorted(ranks.keys() - named.keys())[: max(0, MAX_NAMED_RIGHTS - len(named))]
+        return {_LOST_RIGHT_PREFIX + right: Withdrawal(ranks[right], True) for right in (*new, *ranks.keys() & named.keys())}
+
+    def find_removed_fields(self, application: str, state: RowState) -> frozenset[str]:
+        """Those that somebody has removed since this lost state was written. A field with the same name is another one."""
+        return frozenset(each for each in state.fields if self.has_withdrawn(removed_field_key(application, each), state.stamp))
+
     def _rank_of_loss(self, key: str) -> int:
         loss = self.withdrawals.get(key, NEVER_WITHDRAWN)
         return loss.at if loss.is_active and loss.at >= self.withdrawals.get(loss_key(""), NEVER_WITHDRAWN).at else 0
@@ -150,6 +172,10 @@ class Decisions(NamedTuple):
 def loss_key(*names: str) -> str:
     """Of an application, or of one of its configurations."""
     return LOSS_PREFIX + "/".join(names)
+
+
+def removed_field_key(application: str, field: str) -> str:
+    return f"removed field/{application}/{field}"
 
 
 def end_losses(generation: int) -> dict[str, Withdrawal]:

@@ -20,6 +20,7 @@ from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.core.newest import Record, RowState, SignedRow, newer_row_error
 from ssod.core.pending import TARGET_CHANGE
 from ssod.core.rights import RowId
+from ssod.core.write_back import choose_version
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announced_changes_of
@@ -192,7 +193,9 @@ def _add_write(
         # A parallel request has generated or written the values.
         return WrittenEntry(stored.version, changes, as_utc(stored.row["updated_at"]))
 
-    current = stored.version if stored else 0
+    current, lowest = stored.version if stored else 0, options.lowest
+    if not signer.is_copying:  # somebody may have restored the database to get its versions back
+        lowest = choose_version(lowest, max(current, *newest), application.history.versions // 2 - 1)
     change = EntryChange(
         name=write.name,
         action=write_action(current, options.restored, undelete=options.is_undelete),
@@ -201,7 +204,7 @@ def _add_write(
         fields=[*changes.names, *attributes],
         removed=changes.removed,
         restored=options.restored,
-        lowest=options.lowest,
+        lowest=lowest,
     )
     version = history.record(application, kind, change, newest)
     row = {

@@ -177,7 +177,7 @@ class RepairService(ServiceBase):
         ledger = self._node.ledger
         generation = next_generation(ledger.repairs, times)
         standbys, ended = {name for name, each in self._node.view.enrolled.items() if each.may_become_master}, {}
-        if choice == "restore" and self._copy.is_kept and standbys.intersection(newer.silent_servers):
+        if choice in {None, "restore"} and self._copy.is_kept and standbys.intersection(newer.silent_servers):
             # Such a copy may have later configurations than all others. Nobody has decided to give them up.
             ended[MAPPINGS_GENERATION_KEY] = Withdrawal(generation, False)
             generation = next_generation(self._node.rights.decisions.generation, [highest_rank])

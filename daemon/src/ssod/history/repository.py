@@ -77,6 +77,14 @@ def read_old_version(connection: SigningConnection, entry: Entry, version: int) 
     return open_version(connection, entry, version, envelope)
 
 
+def is_destroyed(connection: SigningConnection, entry: Entry, content: VersionContent | None) -> bool:
+    """Whether a restore has brought back this old version, which somebody has destroyed."""
+    if entry.kind != "config" or content is None:
+        return False
+    key = destruction_key(RowId(entry.kind, entry.key), content.created_at, content.updated_at, len(content.values))
+    return connection.signer.decisions.has_withdrawn(key, connection.signer.decisions.discarded_before)
+
+
 def read_old_definition(connection: SigningConnection, name: str, version: int) -> OldDefinition | None:
     content = read_old_version(connection, Entry(name, "application", name), version)
     if content is None:
@@ -133,7 +141,8 @@ class HistoryRepository(Repository):
                 stored = read_entries(connection, entry.kind, entry.application, [entry.name]).get(entry.name)
                 if stored is not None and stored.version == version.number:
                     return open_entry(connection.signer, entry.kind, application, stored).content
-            return read_old_version(connection, entry, version.number)
+            content = read_old_version(connection, entry, version.number)
+            return None if is_destroyed(connection, entry, content) else content
 
     def find_same_values(
         self, application: Application, entry: Entry, versions: Collection[int], public: Collection[str]

@@ -44,7 +44,7 @@ from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import VersionConflict
-from ssod.history.repository import Entry, OldDefinition, open_version, read_old_definition
+from ssod.history.repository import Entry, OldDefinition, is_destroyed, open_version, read_old_definition
 from ssod.mappings.repository import read_account_owners, release_accounts
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
@@ -239,13 +239,15 @@ def _plan_steps(
 
     def candidate(name: str) -> Candidate:
         current = open_entry(connection.signer, kind, application, live[name]).content if name in live else None
-        old = open_version(connection, Entry(application.name, kind, name), wanted[name], envelopes.get(name))
+        entry = Entry(application.name, kind, name)
+        old = open_version(connection, entry, wanted[name], envelopes.get(name))
+        is_kept = name in envelopes and not is_destroyed(connection, entry, old)
         return Candidate(
             live[name].version if name in live else 0,
             current,
             max(newest[application.name, name]),
-            name in envelopes,
-            old,
+            is_kept,
+            old if is_kept else None,
             activated.get(name, 0) > wanted[name],
         )
 

@@ -54,6 +54,8 @@ class Backlog:
         self.checked_key_id: str | None = None
         # Whether the copy has compared all rows since the database may have been replaced.
         self.is_compared = False
+        # The same, but a change of the secrets does not reset it.
+        self.is_compared_since_connect = False
         self._has_work = asyncio.Event()
         self._count = 0
         self._is_own = False
@@ -75,7 +77,7 @@ class Backlog:
         self._has_work.set()
 
     def mark_compared(self) -> None:
-        self.is_compared = True
+        self.is_compared = self.is_compared_since_connect = True
 
     def compare_all(self) -> None:
         self.is_compared = False
@@ -134,11 +136,12 @@ class Backlog:
         self._has_work.set()
 
     def on_connected(self) -> None:
+        self.is_compared_since_connect = False
         self.compare_all()
 
     def on_disconnected(self) -> None:
         """The next connection compares everything."""
-        self.is_compared = False
+        self.is_compared = self.is_compared_since_connect = False
 
 
 def _row_of(table: SignedTable, change: Change) -> RowId | None:

@@ -103,7 +103,8 @@ class LocalCopy:
 
     @property
     def has_rows_to_re_encrypt(self) -> bool:
-        return self.has_newer_rows and (self.backlog.needs_check or self.backlog.checked_key_id != self._node.key_id)
+        may_have_newer = self.has_newer_rows or (self.is_usable and not self.backlog.is_compared_since_connect)
+        return may_have_newer and (self.backlog.needs_check or self.backlog.checked_key_id != self._node.key_id)
 
     @property
     def may_have_lost_rows(self) -> bool:

@@ -57,6 +57,15 @@ def _is_confirmed(before: Known, after: Known) -> bool:
     return (newest.order, newest.identity) == (mirror.order, mirror.identity)
 
 
+def _find_lost_rights(table: SignedTable, lost: RowState, mirror: RowState | None, decisions: Decisions) -> set[str]:
+    """Nobody can change an application that the database lacks, so its rights need no name."""
+    stored = mirror.row if mirror is not None and mirror.identity == lost.identity else None
+    if lost.row is None or (stored is None and table is tables.APPLICATIONS):
+        return set()
+    rights = table.rights_of(lost.row.columns) - (table.rights_of(stored.columns) if stored else set())
+    return {each for each in rights if not decisions.has_withdrawn(each, lost.stamp)}
+
+
 class CopyFollower(ServiceBase):
     def __init__(self, context: ServiceContext, copy: LocalCopy, source: CopySource) -> None:
         super().__init__(context)
@@ -260,13 +269,15 @@ class CopyFollower(ServiceBase):
 
     def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
         """Another server lacks these rows if it was off, or is a plain server. So the ledger names them."""
-        ranks = {}
-        for row, entry in entries.items() if table is tables.CONFIGS else ():
+        ranks, rights = {}, dict[str, int]()
+        for row, entry in entries.items():
             newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
             if newer is not None and newer.row is not None and newer.is_lost:
-                ranks[row] = newer.rank
-        if ranks:
-            self._node.rights.withdraw(self._node.environment_id, decisions.describe_losses(ranks))
+                ranks |= {row: newer.rank} if table is tables.CONFIGS else {}
+                rights |= dict.fromkeys(_find_lost_rights(table, newer, entry.known.mirror, decisions), newer.rank)
+        if ranks or rights:
+            losses = decisions.describe_losses(ranks) | decisions.describe_lost_rights(rights)
+            self._node.rights.withdraw(self._node.environment_id, losses)
 
     async def _compare(self, scope: Scope) -> AsyncIterator[None]:
         """Yields after each page. The two databases sort differently, so each one lists its own keys."""

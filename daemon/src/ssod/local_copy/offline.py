@@ -35,6 +35,8 @@ class OfflineService(ServiceBase):
         self._ha = context.ha
         self._info = context.info
         self._ask_at, self._pause = float("-inf"), MIN_LEDGER_PAUSE_SECONDS
+        # This server was off, or without the database, and no master has told it what it has missed.
+        self._may_lack_withdrawals = True
         self._listed_with: frozenset[bytes] | None = None
         self._lock = asyncio.Lock()
 
@@ -46,9 +48,13 @@ class OfflineService(ServiceBase):
         async with self._lock:
             if node.health.server_removed_message is not None:
                 await copy.destroy()
+            self._may_lack_withdrawals = copy.is_database_lost or (self._may_lack_withdrawals and not node.is_attached)
             if copy.is_database_lost:
                 await self._list_servers()
-                await self._exchange_ledgers()
+                if pulls := self._exchange_ledgers():
+                    await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
+            elif self._may_lack_withdrawals:
+                self._exchange_ledgers()  # the database may be a restored one
             else:
                 self._ask_at, self._pause = float("-inf"), MIN_LEDGER_PAUSE_SECONDS
             if node.keyring is None and not (node.settings.may_become_master or node.is_attached or copy.is_removed):
@@ -75,13 +81,13 @@ class OfflineService(ServiceBase):
         servers = self._node.view.enrolled.values()
         return [each for each in servers if each.name != self._node.state.server and each.may_become_master == standbys]
 
-    async def _exchange_ledgers(self) -> None:
+    def _exchange_ledgers(self) -> list[asyncio.Task[None]]:
         now = self._node.clock.monotonic()
         servers = self._others(standbys=True) + self._others(standbys=False)[:MAX_PLAIN_SERVERS_ASKED]
         if now < self._ask_at or not servers:
-            return
+            return []
         self._ask_at, self._pause = now + self._pause, min(2 * self._pause, MAX_LEDGER_PAUSE_SECONDS)
-        await asyncio.wait([spawn_background_task(self._pull(each)) for each in servers], timeout=LEDGER_WAIT_SECONDS)
+        return [spawn_background_task(self._pull(each)) for each in servers]
 
     async def _pull(self, server: ServerRecord) -> None:
         try:

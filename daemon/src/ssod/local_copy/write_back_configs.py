@@ -57,7 +57,8 @@ def write_configs(
         if last is stored[row] and last.row is not None:  # it has only got a higher number
             entry = Entry(row.key[0], "config", row.key[1])
             connection.execute(delete(t.old_version).where(entry.in_table(t.old_version)).filter_by(version=last.record.version))
-        if unknown := last.fields - {field.name for field in owner.fields}:
+        removed = connection.signer.decisions.find_removed_fields(owner.name, last) if last is plan.newer else set()
+        if unknown := last.fields - {field.name for field in owner.fields} | removed:
             delete_fields(connection, "config", owner, [row.key[1]], unknown, author)
     for application, name in {(row.key[0], row.key[1].removesuffix(PENDING_SUFFIX)) for row in plans}:
         _fit_pending_value(connection, owners[application], name, author)

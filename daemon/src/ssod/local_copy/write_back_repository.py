@@ -8,7 +8,7 @@ from sqlalchemy import select
 
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.core.history import Author
-from ssod.core.newest import Known, RowState, advance, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, advance, parse_destruction_key
 from ssod.core.rights import RowId
 from ssod.core.write_back import RowPlan, plan_application, plan_row
 from ssod.db import schema as t
@@ -163,7 +163,7 @@ def _write(
                 return outcome, write_definition(connection, change, author, cursor)
         return outcome, None
     owners = _read_owners(connection, known, returning)
-    plans = {row: _plan_entry(row, each, owners, outcome) for row, each in known.items()}
+    plans = {row: _plan_entry(row, each, owners, outcome, decisions) for row, each in known.items()}
     if table is tables.UNIT_GRANTS:
         plans = _without_unfit_grants(connection, plans, owners, outcome)
     for row, plan in plans.items():
@@ -171,7 +171,7 @@ def _write(
     plans = {row: plan for row, plan in plans.items() if plan.steps}
     if table is tables.CONFIGS:
         for row, plan in plans.items():
-            if plan.newer and (unknown := sorted(plan.newer.fields - {each.name for each in owners[row.key[0]].fields})):
+            if plan.newer and (unknown := sorted(plan.newer.fields - _own_fields(owners[row.key[0]], plan.newer, decisions))):
                 outcome.newer[row] = f" (its application has no field {', '.join(unknown)}, so only the history has that value)"
     if author is not None and plans and table is tables.CONFIGS:
         write_configs(connection, plans, {row: known[row].mirror for row in plans}, owners, author)
@@ -207,7 +207,11 @@ def _read_owners(
     return {name: each for name, each in owners.items() if each.type == "config_store" and each.identity is not None}
 
 
-def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], outcome: Outcome) -> RowPlan:
+def _own_fields(owner: Application, state: RowState, decisions: Decisions) -> set[str]:
+    return {each.name for each in owner.fields} - decisions.find_removed_fields(owner.name, state)
+
+
+def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], outcome: Outcome, decisions: Decisions) -> RowPlan:
     if row.table == tables.ROLE_MEMBERS.name:
         return plan_row(known)
 
@@ -221,7 +225,7 @@ def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], out
     if not own.lost or row.table != tables.CONFIGS.name:
         return plan_row(own)
     owner = owners[row.key[0]]
-    return plan_row(own, owner.history, {each.name for each in owner.fields})
+    return plan_row(own, owner.history, _own_fields(owner, max(own.lost, key=lambda each: each.order), decisions))
 
 
 def _without_unfit_grants(

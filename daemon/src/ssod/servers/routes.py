@@ -8,6 +8,7 @@ from ssod.db.records import ServerRecord
 from ssod.db.servers import ServerRepository
 from ssod.errors import (
     InvalidValue,
+    RowNotTrusted,
     ServerIsMaster,
     ServerNotFound,
     VersionConflict,
@@ -56,7 +57,7 @@ class ServerRoutes(ServiceBase, RouteGroup):
         "/v1/servers/{server}",
         "Remove a server, and revoke its certificates",
         "manage servers",
-        problems=(ServerNotFound, ServerIsMaster),
+        problems=(ServerNotFound, ServerIsMaster, RowNotTrusted),
     )
     async def remove(self, request: Request) -> ServerRemoved:
         permit = self._authorizer.authorize(request.call, "manage servers", audit="later")

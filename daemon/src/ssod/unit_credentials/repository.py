@@ -75,11 +75,21 @@ def _find_lost(connection: SigningConnection, application: str, unit: str, crede
     return lost if lost is not None and lost.row is not None and lost.row.columns["application"] == application else None
 
 
+def _withdraw_lost_sources(
+    connection: SigningConnection, application: str, unit: str, credential: str, *, dry_run: bool
+) -> list[UnitCredential]:
+    """The lost grants of this application that the ledger names."""
+    below = f"{row_right(RowId(UNIT_GRANTS.name, (unit, credential)))}/{application}"
+    sources = (each.removeprefix(f"{below}/") for each in connection.signer.withdraw_lost_rights(below, dry_run=dry_run))
+    return [UnitCredential(unit, credential, application, *each.rsplit("/", 1)) for each in sources]
+
+
 class UnitCredentialRepository(Repository):
     def require_not_lost(self, application: str, unit: str, credential: str) -> None:
         """Whoever hears that a grant does not exist would not withdraw it. Raises RowNotTrusted."""
         with self._database.read_only_connection() as connection:
-            if _find_lost(connection, application, unit, credential) is not None:
+            is_named = bool(_withdraw_lost_sources(connection, application, unit, credential, dry_run=True))
+            if is_named or _find_lost(connection, application, unit, credential) is not None:
                 raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
 
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
@@ -112,6 +122,8 @@ class UnitCredentialRepository(Repository):
                 select(t.unit_credential).where(_unit_grant_condition(grant.unit, grant.credential))
             ).one_or_none()
             changed = row is None or valid_grants(connection, [row]) != [grant]
+            lost = _withdraw_lost_sources(connection, grant.application, grant.unit, grant.credential, dry_run=True)
+            changed |= any(each != grant for each in lost)
             if changed and not dry_run:
                 history = HistoryWriter(connection, author)
                 add_grant(history, grant, None if row is None else row._mapping, is_undelete=is_undelete)
@@ -127,6 +139,8 @@ class UnitCredentialRepository(Repository):
             row = connection.execute(select(t.unit_credential).where(condition)).mappings().one_or_none()
             if row is None:
                 if (lost := _find_lost(connection, application, unit, credential)) is None or lost.row is None:
+                    if named := _withdraw_lost_sources(connection, application, unit, credential, dry_run=dry_run):
+                        return named[0]
                     raise _grant_not_found_error(unit, credential)
                 connection.signer.withdraw([] if dry_run else [row_right(UNIT_GRANTS.row_id(lost.row.columns))], lost.stamp)
                 return grant_from_row(lost.row.columns)

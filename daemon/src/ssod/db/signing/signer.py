@@ -1,7 +1,8 @@
 """Signs and checks the rows of one transaction. Never sign a row that was read from the database without checking it first."""
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
@@ -268,6 +269,7 @@ class RowSigner:
         signed_at = signature.signed_at if signature is not None else self._now()
         if table.rights is None or self.is_copying:
             return max(signed_at, self._newest_known(row_id, ()))
+        self.withdraw_lost_rights(row_right(row_id), kept or ())
         if signature is not None and (seen is None or seen.signed_at <= max(signed_at, newer.stamp if newer else 0)):
             rights = table.rights_of(old) | (table.rights_of(newer.row.columns) if newer and newer.row else frozenset())
             lost = rights & {row_right(row_id)} if kept is None else rights - kept
@@ -287,6 +289,17 @@ class RowSigner:
             newest = max(newest, self._now(), host_time, *(self._withdrawal(right).at for right in rights))
             self._new_withdrawals |= dict.fromkeys(rights, Withdrawal(newest, True))
         return newest
+
+    @cached_property
+    def lost_rights(self) -> dict[str, int]:
+        """See `Decisions.list_lost_rights`."""
+        return {} if self.is_copying else self.decisions.list_lost_rights()
+
+    def withdraw_lost_rights(self, below: str, kept: Collection[str] = (), *, dry_run: bool = False) -> list[str]:
+        """Withdraw and return the lost rights that begin with `below` and a slash. Only another server may have their rows."""
+        rights = sorted(each for each in self.lost_rights if each.startswith(f"{below}/") and each not in kept)
+        self.withdraw([] if dry_run else rights, max((self.lost_rights[each] for each in rights), default=0))
+        return rights
 
     def was_deleted(self, row: RowId) -> bool:
         """Whether the ledger knows of an earlier row with this key."""
