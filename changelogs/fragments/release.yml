@@ -11,6 +11,7 @@ release_summary: |
   - Users who were added after a field was removed could read its values, if a repair had written them back.
   - If you have followed the guide for ansible-vault, staging can read the values of production. Give each its own application.
   - Root on a host could read the passphrase and the backup of an interrupted run, in ``/run`` or ``/dev/shm``, until the next run or boot.
+  - A removed server that was once a client could still read with that key. Run ``remove_client.yml`` for it.
   - A former standby kept a sealed copy of the keyring. The upgrade destroys it. Rotate the master secret if such a disk has left your control.
 
   Know this too before you upgrade:

@@ -1,5 +1,6 @@
 ---
 security_fixes:
+  - remove_server - also revokes and wipes the key that the server had as a client. That key kept its rights.
   - ssod - a web site could start or release a snapshot through a browser that has an administrator's certificate.
 bugfixes:
   - deliveries - accept an ``owner`` and a ``group`` that are numbers, even if the host does not know them.

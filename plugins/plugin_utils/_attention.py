@@ -82,7 +82,7 @@ def _rotation_concerns(result: Fields) -> t.Iterator[str]:
 
 def _inventory_concerns(master: str, info: Fields, groups: Groups, variables: Fields) -> t.Iterator[str]:
     listed, enrolled = set(groups["sso_servers"]), {each["name"] for each in info["servers"]}
-    yield from (f"{host} is not enrolled: run site.yml" for host in sorted(listed - enrolled))
+    yield from (f"{host} is not enrolled: run site.yml to add it. If it was removed, take it out of the inventory" for host in sorted(listed - enrolled))
     yield from (f"{host} is enrolled, but not in the inventory: add it, or run remove_server.yml" for host in sorted(enrolled - listed))
     if not may_become_master(master, groups, variables):
         yield f"{master} is the master, but a plain server in the inventory: correct its group or its sso_may_become_master, or promote another server"

@@ -39,12 +39,12 @@ def request_keyring(env: Environment) -> Callable[..., str]:
     and the problem.
     """
 
-    def ask(at: str, by: str, directory: str) -> str:
+    def ask(at: str, by: str, directory: str, path: str = "/v1/peer/keyring") -> str:
         program = (
             f"import http.client, json, ssl; c = ssl.create_default_context(cafile='{directory}/ca.pem');"
             f"c.load_cert_chain('{directory}/server.pem', '{directory}/server.key'); c.check_hostname = False;"
             f"k = http.client.HTTPSConnection('{env.address(at)}', 7443, context=c, timeout=30);"
-            "k.request('GET', '/v1/peer/keyring'); r = k.getresponse(); print(r.status, json.loads(r.read() or b'{}').get('type'))"
+            f"k.request('GET', '{path}'); r = k.getresponse(); print(r.status, json.loads(r.read() or b'{{}}').get('type'))"
         )
         return env.ssh(by, f"python3 -c {shlex.quote(program)} 2>&1", check=False).strip()
 

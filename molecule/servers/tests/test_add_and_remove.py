@@ -11,13 +11,20 @@ from support.environment import Environment
 from support.report import Report
 
 pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("unrestarted_servers")]
-STOLEN_CERTIFICATE_DIR = "/srv/stolen"
+STOLEN_CERTIFICATE_DIR, STOLEN_CLIENT_DIR = "/srv/stolen", "/srv/stolen-client"
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _with_s2(env: Environment) -> Iterator[None]:
     with env.using(inventories=[*env.inventories, Path(__file__).parents[1] / "inventory" / "with_s2.yml"]):
         yield
+
+
+def test_host_is_a_client_before_it_becomes_a_server(env: Environment, tmp_path: Path) -> None:
+    (inventory := tmp_path / "client.yml").write_text("sso_clients: {hosts: {s2: }}")
+    with env.using(inventories=[*env.inventories[:-1], inventory]):
+        env.run_playbook("site", "--limit", "s2")
+    env.ssh("s2", f"rm -rf {STOLEN_CLIENT_DIR} && cp -a /etc/ssoctl/tls {STOLEN_CLIENT_DIR}")
 
 
 def test_clone_of_the_master_is_added_with_a_key_of_its_own(env: Environment, report: Report) -> None:
@@ -57,12 +64,16 @@ def test_removal_wipes_the_host_and_rotates_the_secret(env: Environment, report:
     assert current != held
     assert "stopped and wiped" in removal.output
     host = env.host("s2")
-    assert [path for path in ("/var/lib/ssod", "/etc/ssod", "/etc/systemd/system/ssod.service") if host.file(path).exists] == []
+    assert [path for path in ("/var/lib/ssod", "/etc/ssod", "/etc/ssoctl/tls", "/etc/systemd/system/ssod.service") if host.file(path).exists] == []
     assert host.run("systemctl is-active ssod").stdout.strip() in {"inactive", "unknown", "failed"}
 
 
 def test_servers_refuse_the_certificate_of_the_removed_server(env: Environment, request_keyring: Callable[..., str]) -> None:
     assert {request_keyring(host, "s2", STOLEN_CERTIFICATE_DIR) for host in env.servers} == {"403 urn:holdfast:problem:certificate-revoked"}
+
+
+def test_servers_refuse_the_certificate_that_it_had_as_a_client(env: Environment, request_keyring: Callable[..., str]) -> None:
+    assert {request_keyring(host, "s2", STOLEN_CLIENT_DIR, "/v1/applications") for host in env.servers} == {"403 urn:holdfast:problem:certificate-revoked"}
 
 
 def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environment) -> None:

@@ -82,7 +82,7 @@ def _host_errors(client: Client) -> list[str]:
     if client.missing_group:
         errors.append(f"sso_client_group is {client.missing_group}, and {client.name} has no such group: create it first")
     if client.runs_ssod:
-        errors.append(f"{client.name} is still an SSO server, and may have the master secret: run remove_server.yml for it first")
+        errors.append(f"{client.name} is still an SSO server, and may have the master secret: put it into sso_servers, and run remove_server.yml first")
     # The role pki would make a new CA.
     if client.pki_dir and not client.check_mode and not os.path.isfile(f"{client.pki_dir}/ca.pem"):
         errors.append(f"this control node has no CA in {client.pki_dir}: run site.yml without --limit, or set sso_control_dir")

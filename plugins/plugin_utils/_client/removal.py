@@ -43,6 +43,12 @@ def plan_removal(removal: Removal) -> dict[str, t.Any]:
     }
 
 
+def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], pki_dir: str) -> dict[str, str]:
+    """A certificate for each key that these servers had as clients, and that is not revoked."""
+    removals = (Removal(each["name"], {}, pki_dir, "", "", [one["key"] for one in each.get("revoked") or ()]) for each in removed)
+    return {key: pem for each in removals for key, pem in plan_removal(each)["to_revoke"].items()}
+
+
 def collect_logs(*, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, str]:
     """The output of `ssoctl audit summary` on each server, or why there is none."""
     results = {name: hostvars[name].get("__sso_client_log", {}) for name in servers}

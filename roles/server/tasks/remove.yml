@@ -37,6 +37,15 @@
   # In check mode, the master has not moved.
   when: not (ansible_check_mode and sso_removed_server == _sso_summary.environment.master)
 
+- name: Revoke the certificates that it had as a client
+  ansible.builtin.include_role:
+    name: holdfast.sso.client
+    tasks_from: revoke_former
+  vars:
+    _sso_client_removed: "{{ [__sso_removed.server] }}"
+    _sso_client_asked: "{{ _sso_summary.asked }}"
+  when: not ansible_check_mode
+
 - name: Wait until every server that has the database refuses these certificates
   holdfast.sso.server_info:
     revocations: true

@@ -14,7 +14,7 @@
 - name: Show the progress of the replacement
   ansible.builtin.debug:
     msg: >-
-      {{ 'the environment has one CA: there was nothing to do, or the replacement is complete. It is still valid for ' ~ _sso_ca_days_left ~ ' days'
+      {{ 'the environment has one CA: no replacement is under way. It is still valid for ' ~ _sso_ca_days_left ~ ' days'
          if _sso_ca_step == '' or ansible_check_mode
          else 'every server uses a certificate of the new CA, and both CAs are trusted. Give the programs that connect over TLS certificates of'
               ~ ' the new CA (' ~ _sso_pki_dir ~ '/ca-new.pem), and let them trust it. Then run this with -e sso_ca_drop=true to stop trusting'

@@ -44,7 +44,7 @@
         removes: "{{ item }}"
       loop: >-
         {{ [_sso_state ~ '/keyring.sealed', _sso_sealing_file, _sso_sealing_pin, _sso_etc ~ '/tls/server.key', _sso_rclone_config, _sso_snapshot_key]
-           + _sso_sealing_keys }}
+           + _sso_sealing_keys + ['/etc/ssoctl/tls/server.key'] }}
 
     - name: Overwrite the local copy
       ansible.builtin.command:
@@ -64,6 +64,7 @@
         - "{{ _sso_state }}"
         - "{{ _sso_etc }}"
         - /etc/ssoctl/client.toml
+        - /etc/ssoctl/tls
         - /etc/systemd/system/ssod.service
         - "{{ _sso_sealing_dropin | dirname }}"
         - "{{ _sso_logrotate }}"

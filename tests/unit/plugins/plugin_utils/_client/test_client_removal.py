@@ -10,7 +10,7 @@ import datetime
 import pathlib
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import Removal, plan_removal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import Removal, find_former_certificates, plan_removal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 NOW = datetime.datetime.now(datetime.UTC)
@@ -34,3 +34,5 @@ def test_keys_come_from_the_control_node_and_from_the_host(tmp_path: pathlib.Pat
     assert plan("web1", pems[2])["all_keys"] == keys[:1]
     assert "check the name" in plan("web9", "")["errors"][0]
     assert "remove_server.yml" in plan("m1", "")["errors"][0]
+    removed = [{"name": "web1", "revoked": [{"key": keys[0]}]}, {"name": "web2", "revoked": []}]
+    assert find_former_certificates(removed=removed, pki_dir=str(tmp_path)) == {keys[2]: pems[2]}
