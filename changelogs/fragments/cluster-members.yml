@@ -17,3 +17,4 @@ bugfixes:
   - database_cluster - tables in the database ``postgres``, and databases in a tablespace, count as data and are not replaced by a copy.
   - promote_master - refuses before it moves anything if the cluster is in maintenance, a ban is left, or the member could not take over.
   - ssoctl - ``master candidates`` no longer says that a member of a cluster does not take over by itself.
+  - database_cluster - the database's address no longer stays on the old primary after ``crm_resource --refresh``.

@@ -57,3 +57,12 @@ def test_standby_that_is_behind_catches_up_before_its_promotion(_run: int, clust
         if has_caught_up:
             break
     assert has_caught_up
+
+
+def test_standby_drops_an_address_that_pacemaker_does_not_know_of(cluster: Cluster) -> None:
+    """`crm_resource --refresh` just before a move leaves it behind. On lo, it disturbs no other host."""
+    env, (_master, standby) = cluster.env, cluster.master_and_standby()
+    address = env.ssh(standby, "crm_resource --resource sso-database-address --get-parameter ip").strip()
+    env.ssh(standby, f"ip address add {address} dev lo")
+    wait_for(lambda: not env.ssh(standby, f"ip address show to {address}"), "the standby has dropped the address")
+    cluster.wait_until_healthy()

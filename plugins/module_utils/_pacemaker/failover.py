@@ -20,6 +20,7 @@ import typing as t
 import xml.etree.ElementTree as ET
 
 MASTER_CLONE, DATABASE_CLONE, FENCE_PREFIX = "sso-master-clone", "sso-database-clone", "sso-fence-"
+ADDRESSES = ("sso-master-address", "sso-database-address")
 NO_QUORUM = "the cluster has no quorum, and runs nothing: see docs/runbooks/cluster-no-quorum.md"
 NOT_SET_UP = "is not set up completely, and cannot take over: run site.yml"
 COMMAND_TIMEOUT = 5
@@ -116,7 +117,7 @@ class _View:
     def __init__(self, status: ET.Element, configuration: ET.Element, pair: str) -> None:
         self.status, self.configuration, self.pair = status, configuration, pair
         followed = {each.get("with-rsc") for each in configuration.iterfind("constraints/rsc_colocation[@id='sso-master-near-database']")}
-        wanted = {MASTER_CLONE, DATABASE_CLONE, "sso-master-address", "sso-database-address", *followed}
+        wanted = {MASTER_CLONE, DATABASE_CLONE, *ADDRESSES, *followed}
         everything = {each.get("id", ""): each for each in status.iterfind("resources/*")}
         self.resources = {name: each for name, each in everything.items() if name in wanted}
         self.devices = {name[len(FENCE_PREFIX) :]: each for name, each in everything.items() if name.startswith(FENCE_PREFIX)}
@@ -209,6 +210,11 @@ class _View:
             yield Obstacle("fragile", f"{voteless} lacks the vote of the quorum device, and could not go on alone: see `corosync-qdevice-tool -s` there")
         elif self._database_size > 2 and (len(self.members) - 1) * 2 <= self._database_size:
             yield Obstacle("fragile", "the database has too few members for an election without its primary: run site.yml")
+        if self.devices and self.status.find("summary/cluster_options[@stonith-enabled='false']") is not None:
+            yield Obstacle("fragile", "fencing is off, so a split could leave two masters: run `crm_attribute --name stonith-enabled --update true`")
+        for name in (each for each in ADDRESSES if each in self.resources and self.resources[each].get("role") == "Stopped"):
+            if self.status.find(f"failures/failure[@op_key='{name}_start_0']") is not None:
+                yield Obstacle("fragile", f"{name} cannot start, so no member has this address: see `crm_mon --one-shot --failcounts`")
         for name in self.members if len(self.members) > 1 and not unfit else ():
             device = self.devices.get(name)
             if device is not None and (device.get("role") != "Started" or device.get("failed") == "true"):

@@ -68,6 +68,7 @@
   vars:
     _sso_tool_settings:
       name: "{{ inventory_hostname }}"
+      address: "{{ _sso_database_floating }}"
       members: "{{ _sso_member_addresses }}"
       size: "{{ _sso_database_members | length }}"
       port: "{{ sso_database_port | int }}"

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import Readings, list_obstacles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.master import judge_failover, move_errors
 
+STOPPED_ADDRESS = '<resource id="sso-master-address" role="Stopped"/>'
 # The node `other` belongs to people who manage the cluster, and is no member.
 HEALTHY = """<status>
 <summary><current_dc with_quorum="true"/><cluster_options symmetric-cluster="true"/></summary>
@@ -50,6 +51,9 @@ Flags: Quorate Qdevice
         ("A,V,NMW b", "A,NV,NMW b", "fragile", ""),
         ("A,V,NMW b", "NR b", "fragile", ""),
         ('role="Started"', 'role="Stopped"', "fragile", ""),
+        ("<cluster_options", '<cluster_options stonith-enabled="false"', "fragile", ""),
+        ("</resources>", f"{STOPPED_ADDRESS}</resources>", "", ""),
+        ("</resources>", f'{STOPPED_ADDRESS}</resources><failures><failure op_key="sso-master-address_start_0"/></failures>', "fragile", ""),
         ('id="sso-master-clone">', 'id="other">', "fragile", "bc"),
         ("<cluster_options", '<cluster_options maintenance-mode="true"', "paused", "bc"),
         ("<clone", '<clone managed="false"', "paused", "bc"),
