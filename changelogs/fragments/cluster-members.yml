@@ -18,3 +18,5 @@ bugfixes:
   - promote_master - refuses before it moves anything if the cluster is in maintenance, a ban is left, or the member could not take over.
   - ssoctl - ``master candidates`` no longer says that a member of a cluster does not take over by itself.
   - database_cluster - the database's address no longer stays on the old primary after ``crm_resource --refresh``.
+  - database_cluster - a restart for new settings keeps your bans, and PostgreSQL no longer runs in Ansible's session afterwards.
+  - cluster_configuration - warns if it replaces a resource that somebody has stopped or made unmanaged.

@@ -146,6 +146,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import
     CibChange,
     CibError,
     cib_with_changes,
+    describe_ended_pauses,
     format_cib_diff,
     mask_cib_secrets,
     obsolete_cib_elements,
@@ -325,6 +326,8 @@ def main() -> None:
     try:
         require_valid_cib_options(params)
         changes = configure_cluster(cluster, lambda cib: plan_cib_changes(cib, params))
+        for warning in describe_ended_pauses(changes):
+            module.warn(warning)
         should_wait = changes and params["wait"] and not module.check_mode
         if should_wait:
             cluster.wait_until_idle(params["wait"])

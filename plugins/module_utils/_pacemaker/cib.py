@@ -132,6 +132,17 @@ def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties:
     return changes + _plan_cluster_properties(configuration, properties)
 
 
+def describe_ended_pauses(changes: t.Iterable[CibChange]) -> list[str]:
+    """A warning for each replaced resource that a person had stopped, or taken out of the cluster's control."""
+    pauses = {("target-role", "stopped"), ("target-role", "unpromoted"), ("is-managed", "false"), ("maintenance", "true")}
+
+    def find_pauses(element: ET.Element) -> set[tuple[str, str]]:
+        return pauses & {(pair.get("name", ""), pair.get("value", "").lower()) for pair in element.iterfind(".//meta_attributes/nvpair")}
+
+    replaced = (each for each in changes if each.action == "replace")
+    return [f"{each.id} loses its {name}={value}" for each in replaced for name, value in sorted(find_pauses(each.before) - find_pauses(each.after))]
+
+
 def plan_cib_removals(configuration: ET.Element, desired: ET.Element) -> list[CibChange]:
     """What to remove. Raises CibError with every reason why one of these elements must stay."""
     changes, errors = [], []

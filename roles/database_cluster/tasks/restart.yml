@@ -2,21 +2,33 @@
 - name: Move the role of the primary to a member that has everything
   when: inventory_hostname == _sso_restarting and __sso_role.stdout == 'primary'
   block:
-    - name: Find a member that has everything
+    - name: Find the members that follow the primary
       ansible.builtin.command:
         argv: ["{{ _sso_database_binaries }}/psql", -XAtq, --port, "{{ sso_database_port }}", --command,
-               "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY flush_lsn DESC LIMIT 1"]
+               "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY flush_lsn DESC"]
       become: true
       become_user: postgres
       vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
-      register: __sso_successor
-      failed_when: __sso_successor is failed or __sso_successor.stdout == ''
+      register: __sso_followers
+      failed_when: __sso_followers is failed or __sso_followers.stdout == ''
       changed_when: false
 
+    - name: Read the bans
+      ansible.builtin.command:
+        argv: [crm_mon, --output-as=xml]
+      register: __sso_bans
+      changed_when: false
+
+    # A move would end the ban of its target. If all are banned, the primary restarts where it is.
     - name: Move the role of primary
       ansible.builtin.command:
-        argv: [crm_resource, --move, --resource, sso-database-clone, --promoted, --node, "{{ __sso_successor.stdout }}",
+        argv: [crm_resource, --move, --resource, sso-database-clone, --promoted, --node, "{{ _sso_successors[0] }}",
                --lifetime, PT10M]  # if this run is interrupted, the constraint still expires
+      vars:
+        _sso_banned: "{{ __sso_bans.stdout | regex_findall('<ban [^>]*resource=\"sso-database(?:-clone)?\" node=\"([^\"]+)\"') }}"
+        _sso_successors: "{{ __sso_followers.stdout_lines | reject('in', _sso_banned) }}"
+      when: _sso_successors is truthy
+      register: __sso_moved
       changed_when: true
 
     - name: Wait until it has moved
@@ -24,9 +36,11 @@
         argv: [crm_resource, --wait, --timeout, "120"]
       changed_when: false
   always:
+    # `crm_resource --clear` would also remove the bans that people have set.
     - name: Let the cluster choose again
       ansible.builtin.command:
-        argv: [crm_resource, --clear, --resource, sso-database-clone]
+        argv: [cibadmin, --delete, --scope, constraints, --xml-text, '<rsc_location id="cli-prefer-sso-database-clone"/>']
+      when: __sso_moved is defined and __sso_moved is not skipped
       changed_when: true
 
 - name: Restart this member

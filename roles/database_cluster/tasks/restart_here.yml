@@ -28,13 +28,12 @@
       delay: 1
       changed_when: false
 
+    # In Ansible's session, PostgreSQL would end with that session, and at a shutdown before Pacemaker has demoted it.
     - name: Restart PostgreSQL
       ansible.builtin.command:
-        argv: ["{{ _sso_database_binaries }}/pg_ctl", restart, --pgdata, "{{ _sso_database_configuration }}", --mode, fast, --wait]
+        argv: [systemd-run, --quiet, --scope, --property=Before=pacemaker.service, --, setpriv, --reuid=postgres, --regid=postgres, --init-groups,
+               --reset-env, "{{ _sso_database_binaries }}/pg_ctl", restart, --pgdata, "{{ _sso_database_configuration }}", --mode, fast, --wait]
         chdir: /tmp
-      become: true
-      become_user: postgres
-      vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
       changed_when: true
   always:
     - name: Make Pacemaker monitor this member again

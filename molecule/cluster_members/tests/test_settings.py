@@ -1,0 +1,24 @@
+"""A setting that needs a restart, in a cluster that a person has changed."""
+
+from __future__ import annotations
+
+from support.cluster import Cluster
+
+
+def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cluster) -> None:
+    env, (primary, _standby) = cluster.env, cluster.master_and_standby()
+    banned, free = cluster.others(primary)[:2]
+    env.ssh(primary, f"crm_resource --ban --promoted --resource sso-database-clone --node {banned}")
+    env.ssh(primary, f"crm_resource --resource sso-fence-{free} --meta --set-parameter is-managed --parameter-value false")
+    try:
+        text = env.run_playbook("site", "-e", "sso_database_max_connections=320").text
+        assert f"sso-fence-{free} loses its is-managed=false" in text
+        assert cluster.primary(free) == free
+        constraints = env.ssh(free, "cibadmin --query --scope constraints")
+        assert ("cli-ban" in constraints, "cli-prefer" in constraints) == (True, False)
+        unit = env.ssh(primary, 'ps -o unit= "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"').strip()
+        assert "pacemaker.service" in env.ssh(primary, f"systemctl show --property Before {unit}")
+    finally:
+        env.ssh(free, "crm_resource --clear --resource sso-database-clone")
+    env.run_playbook("site")
+    cluster.wait_until_healthy()
