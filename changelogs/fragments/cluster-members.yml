@@ -20,3 +20,4 @@ bugfixes:
   - database_cluster - the database's address no longer stays on the old primary after ``crm_resource --refresh``.
   - database_cluster - a restart for new settings keeps your bans, and PostgreSQL no longer runs in Ansible's session afterwards.
   - cluster_configuration - warns if it replaces a resource that somebody has stopped or made unmanaged.
+  - database_cluster - refuses a new ``sso_database_port``. Such a run had every member fenced.

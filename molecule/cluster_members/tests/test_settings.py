@@ -22,3 +22,14 @@ def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cl
         env.ssh(free, "crm_resource --clear --resource sso-database-clone")
     env.run_playbook("site")
     cluster.wait_until_healthy()
+
+
+def test_other_port_and_member_on_standby_are_refused_before_any_change(cluster: Cluster) -> None:
+    env, (primary, member) = cluster.env, cluster.master_and_standby()
+    env.ssh(primary, f"crm_standby --node {member} --update on")
+    try:
+        refusal = env.run_failing_playbook("site", "-e", "sso_database_port=5433")
+    finally:
+        env.ssh(primary, f"crm_standby --node {member} --delete")
+    assert ("set it to 5432" in refusal.text, f"{member} is on standby" in refusal.text, refusal.changed) == (True, True, 0)
+    cluster.wait_until_healthy()

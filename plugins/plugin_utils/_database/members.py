@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import typing as t
+import xml.etree.ElementTree as ET
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
@@ -38,6 +39,19 @@ def plan_data(*, members: t.Sequence[str], hostvars: HostVars) -> dict[str, t.An
         "origin": min(origins, key=lambda name: ("databases" not in states[name], "replicator" not in states[name]), default=members[0]),
         "lowered": next((name for name in members if {"primary", "restart", "lowered"} <= set(states[name])), ""),
     }
+
+
+def running_errors(*, members: t.Sequence[str], hostvars: HostVars, port: int) -> list[str]:
+    """Before any change. With another port, Pacemaker could not stop PostgreSQL, and would fence every member."""
+    errors = []
+    for name in members:
+        found = hostvars[name]["__sso_in_cib"]
+        pairs = [(each.get("name"), each.get("value", "")) for each in ET.fromstring(found["stdout"]).iter("nvpair")] if found.get("rc") == 0 else []
+        if any(key == "standby" and value.lower() in ("on", "true", "yes", "y", "1") for key, value in pairs):
+            errors.append(f"{name} is on standby, so its PostgreSQL cannot run: first end that with `crm_standby --node {name} --delete`")
+        if (running := int(dict(pairs).get("pgport", port))) != port:
+            errors.append(f"sso_database_port is {port}, but a running database cluster cannot change its port: set it to {running}")
+    return list(dict.fromkeys(errors))
 
 
 def copy_errors(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:

@@ -18,7 +18,7 @@ argument_specs:
         choices: [sqlite, postgresql, external]
         default: postgresql
       sso_database_port:
-        description: Port of PostgreSQL, the same on all members.
+        description: Port of PostgreSQL, the same on all members. It cannot be changed later.
         type: int
         default: 5432
       sso_database_listen:

@@ -4,7 +4,7 @@
     _sso_member_address: "{{ sso_database_member_address }}"
     _sso_database_is_member: true
 
-- name: Check whether Pacemaker runs the database, and whether this member is new or its restart was interrupted
+- name: Check whether Pacemaker runs the database, and whether this member is new, on standby, or its restart was interrupted
   ansible.builtin.command:
     argv: [cibadmin, --query, --xpath, "{{ _sso_paths | join('|') }}"]
   vars:
@@ -12,8 +12,14 @@
       - //primitive[@id='sso-database']
       - //rsc_location[@id='sso-database-clone-on-{{ inventory_hostname }}'][@score='-INFINITY']
       - //node_state[@uname='{{ inventory_hostname }}']//nvpair[@name='{{ _sso_restart_mark }}']
+      - /cib[.//primitive[@id='sso-database']]//*[@uname='{{ inventory_hostname }}']//nvpair[@name='standby']
   register: __sso_in_cib
   check_mode: false
   changed_when: false
   # 105 means that the element does not exist. In check mode on a clean host, Pacemaker is not installed yet.
   failed_when: __sso_in_cib.rc | default(2) not in [0, 105] and not ansible_check_mode
+
+- name: Refuse a run that the running cluster cannot complete
+  holdfast.sso.refuse:
+    reasons: "{{ '_database.members.running_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars, port=sso_database_port | int) }}"
+  run_once: true

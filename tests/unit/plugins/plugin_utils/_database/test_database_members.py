@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._database.members import order_restarts, plan_data
+from ansible_collections.holdfast.sso.plugins.plugin_utils._database.members import order_restarts, plan_data, running_errors
 
 MEMBERS = ["n1", "n2", "n3"]
 
@@ -39,3 +39,14 @@ def test_member_with_databases_is_copied_unless_it_is_a_standby(states: tuple[st
 def test_primary_restarts_last_unless_its_settings_were_lowered(primary: str, lowered: str) -> None:
     found = hostvars(primary, "streams", "streams restart lowered")
     assert (order_restarts(members=MEMBERS, hostvars=found), plan_data(members=MEMBERS, hostvars=found)["lowered"]) == (["n3", "n1"], lowered)
+
+
+def test_other_port_and_member_on_standby_are_refused() -> None:
+    def found(standby: str) -> dict[str, object]:
+        pairs = f'<primitive><nvpair name="pgport" value="5432"/></primitive><nvpair name="standby" value="{standby}"/>'
+        return {"__sso_in_cib": {"rc": 0, "stdout": f"<xpath-query>{pairs}</xpath-query>"}}
+
+    hostvars = {"a": found("off"), "b": found("on"), "new": {"__sso_in_cib": {"rc": 105, "stdout": ""}}}
+    assert running_errors(members=["a", "new"], hostvars=hostvars, port=5432) == []
+    port, standby = running_errors(members=["a", "b"], hostvars=hostvars, port=5433)
+    assert (port.endswith("set it to 5432"), standby.startswith("b is on standby")) == (True, True)
