@@ -156,8 +156,8 @@ class Decisions(NamedTuple):
         return {_LOST_RIGHT_PREFIX + right: Withdrawal(ranks[right], True) for right in (*new, *ranks.keys() & named.keys())}
 
     def find_removed_fields(self, application: str, state: RowState) -> frozenset[str]:
-        """Those that somebody has removed since this lost state was written. A field with the same name is another one."""
-        return frozenset(each for each in state.fields if self.has_withdrawn(removed_field_key(application, each), state.stamp))
+        """Those that somebody has removed since the database had this lost state. A field with the same name is another one."""
+        return frozenset(each for each in state.fields if self.has_withdrawn(removed_field_key(application, each), state.rank))
 
     def _rank_of_loss(self, key: str) -> int:
         loss = self.withdrawals.get(key, NEVER_WITHDRAWN)
