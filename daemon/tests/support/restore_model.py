@@ -313,8 +313,11 @@ class Model:
         work = define(self.site[name], "store", **changes, history={"versions": 100})
         await self._attempt(work, ["RowNotTrusted"] * bool(others), must_fail=must_fail and len(others) == len(newer))
         before = oracle.branch.live(DEFINITION)
-        newest = max(newer, key=lambda each: each.step, default=None)
-        known = [before, newest if newest and newest.owner == owner and oracle.is_intact(newest, newer[newest]) else None]
+        known = [before, self._newest_definition(newer, owner)]
+        if before is not None and before.owner == owner:  # the master tells the writer of the lost rights
+            told = {state: each for state, each in self._newer("m1", DEFINITION).items() if each.first == oracle.era}
+            known.append(self._newest_definition(told, owner))
+            newer = {state: each for server in oracle.servers for state, each in self._newer(server, DEFINITION).items()}
         step = self._withdraw(name, {user for each in known if each for user in each.users}.difference(users))
         oracle.doubtful += [(user, step) for each in newer for user in each.users.difference(users)]
         if before is not None and before.has_extra_field and not has_extra_field:
@@ -325,6 +328,10 @@ class Model:
         for user in users:
             self.checks.add_user(user, owner)
         self._record(name, self._state(DEFINITION, (marker,), owner, users=frozenset(users), has_extra_field=has_extra_field))
+
+    def _newest_definition(self, lost: dict[State, Holding], owner: str) -> State | None:
+        newest = max(lost, key=lambda each: each.step, default=None)
+        return newest if newest and newest.owner == owner and self.oracle.is_intact(newest, lost[newest]) else None
 
     async def _create(self, name: str) -> None:
         await self._define(name, self._token("application"), [self._token("user:u")], has_extra_field=True)
@@ -395,7 +402,7 @@ class Model:
         unit = f"{key.removeprefix(kind)}.service"
         if kind == "role:":
             await self._attempt(host.roles.replace_members(ADMIN, ROLE, [] if present else [f"user:{unit}"], dry_run=False))
-            others = [each.key for each in self.oracle.servers[name].held if each.key != key]
+            others = sorted({each.key for server in self.oracle.servers.values() for each in server.held} - {key})
             self.oracle.doubtful += [(each, next(self._steps)) for each in others if each.startswith(kind)]
         elif present:
             gone = ["UnitCredentialNotFound" for who, _ in self.oracle.withdrawals if who == key]  # a repair deletes it again
