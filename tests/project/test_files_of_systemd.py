@@ -58,6 +58,7 @@ def test_delivered_credentials_are_below_etc() -> None:
 
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
     others = {"roles/server/tasks/sealing/try_unit.yml": 1, "roles/cluster/files/sso-cluster-guard": 1}
+    others["roles/database_cluster/tasks/restart_here.yml"] = 1
     assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1, **others}
 
 

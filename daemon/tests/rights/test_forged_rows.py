@@ -78,7 +78,9 @@ def test_a_server_without_a_keyring_follows_a_master_that_has_signed_its_own_enr
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         own = make_keyring(9, environment=m1.node.environment_id)
+        timeline.stop("s1")  # before the forged master notifies it
         await forge_server(timeline, own, as_master=True).ha.node_sync.sync()
+        await drain()
         assert own.current.id.hex() in (await timeline.start("s1")).node.held_key_ids
 
     run(scenario)

@@ -269,7 +269,7 @@ class CopyFollower(ServiceBase):
 
     def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
         """Another server lacks these rows if it was off, or is a plain server. So the ledger names them."""
-        ranks, rights = {}, dict[str, int]()
+        ranks, rights = dict[RowId, int](), dict[str, int]()
         for row, entry in entries.items():
             newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
             if newer is not None and newer.row is not None and newer.is_lost:
