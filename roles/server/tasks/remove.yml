@@ -67,7 +67,9 @@
     name: holdfast.sso.pki
     tasks_from: crl
   vars:
-    _sso_revoked_certificates: "{{ __sso_removed.server.revoked }}"
+    _sso_revoked_certificates: >-
+      {{ hostvars[_sso_summary.asked].__sso_refusing.revocations | default(__sso_removed.server.revoked)
+         | selectattr('name', 'eq', __sso_removed.server.name) | list }}
   when:
     - __sso_removed.server.revoked | default([]) | length > 0
     - sso_database_engine == 'postgresql'
