@@ -102,6 +102,7 @@ def test_guide_replaces_a_vault_file_with_four_commands(env: Environment, laptop
 
 
 def test_values_beside_the_playbook_are_imported_or_named(jobs: Jobs, laptop: Laptop) -> None:
+    laptop.run("mkdir group_vars host_vars")
     jobs.write("group_vars/web.yml", {"beside": "shared"})
     jobs.write(f"host_vars/{WEB[0]}.yml", {"beside": "own"})
     command = "ansible-playbook holdfast.sso.import_variables --check -i inventory -e sso_application=beside -e sso_variables=beside"
