@@ -28,8 +28,10 @@ async def remove_server(context: ServiceContext, name: str) -> None:
 
 
 async def _is_running(context: ServiceContext, name: str) -> bool:
-    if name == context.node.state.server or (server := context.node.view.enrolled.get(name)) is None:
-        return name == context.node.state.server
+    if name == context.node.state.server:
+        return True
+    if (server := context.node.view.enrolled.get(name)) is None:
+        return False
     try:
         await context.ha.peers.read_epoch(server, EPOCH_REPLY_TIMEOUT)
     except PeerFailed:
