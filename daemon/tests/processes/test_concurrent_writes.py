@@ -116,4 +116,4 @@ def test_altered_column_is_no_internal_error(fleet: Callable[..., Fleet], postgr
         write(servers["m1"], f"before{number}", "p")
     postgres.execute("ALTER TABLE config ALTER COLUMN version TYPE bigint", servers.url.partition("@/")[2].partition("?")[0])
     answers = [servers["m1"].call("PUT", f"{PATH}/after{number}", {"properties": {"password": "p"}})[0] for number in range(5)]
-    assert answers in ([200] * 5, [503] + [200] * 4)
+    assert sorted(answers) in ([200] * 5, [200] * 4 + [503])  # not every connection of the pool has prepared the statement
