@@ -95,12 +95,13 @@ class MastershipService(ServiceBase):
             try:
                 return await activate(expected_epoch)
             except _EpochTooLow as error:  # the next epoch is above the one that this server has just learnt
-                return await activate(error.epoch)
+                return await activate(error.epoch, is_repeat=True)
 
     async def _activate(
-        self, permit: Permit, expected_epoch: int | None, *, dry_run: bool, after_restore: bool
+        self, permit: Permit, expected_epoch: int | None, *, dry_run: bool, after_restore: bool, is_repeat: bool = False
     ) -> tuple[bool, list[MasterNoticeResult]]:
         node = self._node
+        effect = "but the database already names it as the master" if is_repeat else "and nothing was changed"
         environment = await self._sync_with_peers()
         if environment is not None and node.recheck_mastership() is Mastership.ACTIVE:
             return False, []
@@ -113,13 +114,13 @@ class MastershipService(ServiceBase):
             next_step = stale.next_step or next_step
         if failed:
             raise ActivationRefused(
-                f"{node.state.server} cannot become the master, and nothing was changed",
+                f"{node.state.server} cannot become the master, {effect}",
                 next_step=next_step if node.has_mandate else HINT_USE_CLUSTER,
                 conditions=[*failed, *database],
             )
         if database or environment is None:  # only the database prevents the activation
             raise DatabaseUnavailable(
-                f"{node.state.server} cannot become the master yet, and nothing was changed",
+                f"{node.state.server} cannot become the master yet, {effect}",
                 next_step="fix the listed problem, then activate again",
                 conditions=database,
             )
