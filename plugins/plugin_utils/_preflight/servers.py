@@ -82,6 +82,12 @@ def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any 
             f"{host} is a member of the cluster, which others manage and which may make it the master at any moment: ask them to take it off"
             " the cluster, then move it from group sso_cluster to sso_servers"
         )
+    # ssod refuses this too, but only after the member has left its cluster.
+    if steps and "server" in looks.get(host, {}) and any((each.get("local_copy") or {}).get("newer_rows") for each in looks.values()):
+        errors.append(
+            f"local copies have configurations or rights that the database has lost, and {host} may have the only copy: decide about them"
+            " first (docs/operations/offline.md, After a restore)"
+        )
     if looks.get(host, {}).get("unreachable") and not is_gone:
         errors.append(
             f"{host} does not answer, and would not be wiped: bring it back, or, if it is lost for good, run this with"

@@ -93,6 +93,14 @@ def test_removal_of_an_invalid_host_is_refused() -> None:
     assert remove("s1", groups={"sso_servers": ["m1", "m2"]}) == []
 
 
+def test_running_member_stays_in_its_cluster_until_lost_rows_are_decided() -> None:
+    leaving = {"errors": [], "steps": [{"moved": []}]}
+    undecided = environment(m2=server_info("m2", local_copy={"newer_rows": 1}))
+    assert "decide about them first" in only_error(removal_errors("s1", GROUPS, undecided, rotate="no", leaving=leaving))
+    assert removal_errors("s1", GROUPS, environment(), rotate="no", leaving=leaving) == []
+    assert removal_errors("s1", GROUPS, undecided | {"s1": DOWN}, rotate="no", is_gone=True, leaving=leaving) == []
+
+
 def test_unreachable_server_is_removed_only_if_it_is_declared_gone() -> None:
     assert "-e sso_server_is_gone=true" in only_error(remove("s1", environment(s1=DOWN)))
     assert remove("s1", environment(s1=DOWN), is_gone=True) == []
