@@ -102,6 +102,7 @@ def test_cluster_without_most_members_is_refused_and_then_rebuilt(env: Environme
     count = env.sql(master, "SELECT count(*) FROM config")
     wait_for(lambda: str(env.status(last)["local_copy"]["configurations"]) == count, "the local copy has it")
     env.ssh(last, "crm_attribute --name stonith-action --update off && crm_resource --wait")
+    faults.record_former_client_certificate(env, lost[0])
     for host in lost:
         env.power("off", host)
     env.ssh(last, f"rm {faults.REPLICATION_SOURCE_FILE}")
@@ -130,6 +131,8 @@ def test_cluster_without_most_members_is_refused_and_then_rebuilt(env: Environme
         book.run(last, NAME=",".join(lost))
     wait_until_health_is_ok(cluster)
     assert (read(env, "c5", "replicated"), read(env, "c5", "late")) == ("to all", "only in the local copies")
+    revoked = env.api("c5", "GET", "/v1/revocations")["revocations"]
+    assert len({each["key"] for each in revoked if each["name"] == lost[0]}) == 2  # as a server, and as a client
     assert cluster.fence_actions(began) == []
     with assert_undisturbed(cluster, env.servers):
         assert_stay_out(cluster, *lost)

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+from support import faults
 from support.environment import Environment
 from support.interrupts import kill_until_it_finishes
 from support.report import Report
@@ -50,6 +51,7 @@ def loss(env: Environment, write_inventory: Callable[..., Path]) -> Iterator[Los
     place = wait_until_saved(env, "first")["server standby"]
     count = int(env.sql("first", "SELECT count(*) FROM config"))
     env.status("plain")  # a plain server learns of snapshots when somebody asks it
+    faults.record_former_client_certificate(env, "first")
     env.power("off", "first")
     inventory = write_inventory("second", {}, sso_database=["second"], sso_master=["second"], sso_standbys=["standby"], sso_servers=["plain"])
     yield Loss(saved, count, place["snapshot"], place["taken_at"], [*env.inventories[:-1], inventory])
@@ -98,7 +100,8 @@ def test_database_lost(env: Environment, loss: Loss, report: Report) -> None:
 
 def test_dead_server_is_removed_and_revoked(env: Environment, loss: Loss) -> None:
     assert [each["name"] for each in env.status("plain")["servers"]] == ["plain", "second", "standby"]
-    assert {each["name"] for each in env.api("plain", "GET", "/v1/revocations")["revocations"]} == {"first"}
+    names_by_key = {each["key"]: each["name"] for each in env.api("plain", "GET", "/v1/revocations")["revocations"]}
+    assert list(names_by_key.values()) == ["first", "first"]  # as a server, and as a client
     assert env.host("second").file("/etc/postgresql/tls/revoked.crl").exists
 
 

@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from .environment import Environment
 from .waiting import wait_for
@@ -48,18 +49,32 @@ def heal(env: Environment, host: str, others: Iterable[str]) -> None:
     env.ssh(host, _routes(env, "del", others), check=False)
 
 
-def reissue_certificate(env: Environment, host: str, days: int) -> None:
-    """Replace a host's certificate by one with this number of days left. Key and CA stay the same."""
+def _sign_with_ca(env: Environment, certificate: x509.CertificateBuilder) -> bytes:
     directory = env.state / "control" / "pki"
     authority = x509.load_pem_x509_certificate((directory / "ca.pem").read_bytes())
     key = serialization.load_pem_private_key((directory / "ca.key").read_bytes(), None)
+    certificate = certificate.issuer_name(authority.subject).serial_number(x509.random_serial_number())
+    return certificate.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)  # type: ignore[arg-type]
+
+
+def record_former_client_certificate(env: Environment, host: str) -> None:
+    """Leave on the control node what it would have if this server had once been a client."""
+    now, key = datetime.now(UTC), ec.generate_private_key(ec.SECP256R1())
+    new = x509.CertificateBuilder(subject_name=x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"client {host}")]), public_key=key.public_key())
+    new = new.not_valid_before(now - timedelta(days=9)).not_valid_after(now + timedelta(days=9))
+    new = new.add_extension(x509.SubjectAlternativeName([x509.DNSName(host)]), critical=False)
+    new = new.add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
+    (env.state / "control" / "pki" / "issued" / f"{host}-as-client.pem").write_bytes(_sign_with_ca(env, new))
+
+
+def reissue_certificate(env: Environment, host: str, days: int) -> None:
+    """Replace a host's certificate by one with this number of days left. Key and CA stay the same."""
     old, end = x509.load_pem_x509_certificate(env.ssh_bytes(host, f"cat {CERTIFICATE}")), datetime.now(UTC) + timedelta(days=days, hours=1)
-    new = x509.CertificateBuilder(authority.subject, old.subject, old.public_key(), x509.random_serial_number())
+    new = x509.CertificateBuilder(subject_name=old.subject, public_key=old.public_key())
     new = new.not_valid_before(min(end, datetime.now(UTC)) - timedelta(days=9)).not_valid_after(end)
     for extension in old.extensions:
         new = new.add_extension(extension.value, extension.critical)
-    issued = new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)  # type: ignore[arg-type]
-    env.ssh(host, f"cat >{CERTIFICATE}", stdin=issued)
+    env.ssh(host, f"cat >{CERTIFICATE}", stdin=_sign_with_ca(env, new))
 
 
 def stop_replication(env: Environment, host: str) -> None:

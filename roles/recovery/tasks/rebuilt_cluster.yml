@@ -29,6 +29,14 @@
   run_once: true
   register: __sso_departed
 
+- name: Revoke the certificates that they had as clients
+  ansible.builtin.include_role:
+    name: holdfast.sso.client
+    tasks_from: revoke_former
+  vars:
+    _sso_client_removed: "{{ __sso_departed.results | map(attribute='server') }}"
+    _sso_client_asked: "{{ _sso_restored_master }}"
+
 - name: List their certificates as revoked, for PostgreSQL
   ansible.builtin.include_role:
     name: holdfast.sso.pki
