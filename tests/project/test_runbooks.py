@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from ssod.cli.main import run as ssoctl
 
 PROJECT = Path(__file__).parents[2]
 sys.path.append(str(PROJECT / "molecule" / "shared"))
@@ -82,9 +83,7 @@ def test_runbooks_name_only_existing_ssoctl_commands() -> None:
     found = {verb for page in PAGES for verb in re.findall(r"[`\n]ssoctl ((?:[a-z][a-z-]+ ?){1,2})", runbooks.read_page(page))}
     assert found
     for verb in sorted(found):
-        words = verb.split()
-        done = subprocess.run([sys.executable, "-m", "ssod.cli", *words, "--help"], capture_output=True, text=True, check=False)
-        assert done.returncode == 0, (verb, done.stderr)
+        assert ssoctl([*verb.split(), "--help"]) == 0, verb
 
 
 def test_runbook_output_check_reports_missing_lines() -> None:

@@ -96,6 +96,7 @@ def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environmen
     wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
     running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket,quiet,main} 'kind-bound\x2dunit' | sort -u"
     wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
+    assert "could not come back after the removal" in env.run_failing_playbook("site", "--limit", HOST).text  # it lacks the pending one
     store(env, "second")
     wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")
     clients.wait_until_current(HOST)

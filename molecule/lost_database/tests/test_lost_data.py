@@ -73,6 +73,7 @@ def test_older_snapshot_needs_a_variable_and_gets_a_later_rotation(env: Environm
     assert passwords(env) == {"before the rotation"}
     assert {env.server(host)["key_id"] for host in env.servers} == {key_id}
     assert "to decide, run `ssoctl database repair --newer-rows restore` on the master, or `discard`" in run.text
+    assert "NOT KNOWN: the database was restored" in env.run_playbook("exposure", "-e", "sso_principal=user:root").text
     env.ssh(MASTER, "ssoctl database repair --newer-rows discard")
     wait_for(lambda: env.host(MASTER).run("ssoctl check-health").rc == 0, "the newer value is no longer reported")
 
