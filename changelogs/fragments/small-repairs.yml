@@ -16,3 +16,6 @@ bugfixes:
   - remove_server - wipes a server whose state directory is a mount point, and does not report a failed wipe as done.
   - ssod - a standby that restarts no longer lets local callers wait for a dead master.
   - remove_server - wipes the server and rotates the secret even if ssh to the only host of the database fails.
+  - snapshots - a database that was put back and lacks only changes of values now counts as a loss, so the good snapshot is kept. A standby that was
+    off notices this too, in a place that it shares with the earlier master.
+  - site.yml - no longer fails with a wrong cause if one of two members is on standby.

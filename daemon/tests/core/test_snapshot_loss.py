@@ -80,3 +80,13 @@ def test_database_that_went_back_is_a_loss_until_a_person_accepts_it() -> None:
 def test_restore_of_a_snapshot_that_lacks_values_does_not_release_the_kept_one() -> None:
     lost = follow(FIRST, WIPED)
     assert follow(follow(lost, WIPED), WIPED, "restored", stored=lost).loss == lost.loss
+
+
+def test_database_that_went_back_has_lost_changes_that_later_ones_do_not_make_up_for() -> None:
+    changed = FULL | {ONE: [CREATED, ("change", 2, 0), ("entry", 2, 2), VALUE, VALUE]}
+    newer = follow(FIRST, changed)
+    lost = follow(follow(newer, FULL, stored=FIRST), FULL | {ONE: [CREATED, ("change", 3, 0), ("entry", 3, 2), VALUE, VALUE]})
+    assert lost.loss is not None
+    assert (lost.loss.sentence.endswith("it lacks at least 1 change"), lost.loss.kept) == (True, newer.snapshot)
+    assert follow(lost, changed).loss is None
+    assert follow(newer, changed, stored=FIRST).loss is None  # the master has died before it stored the checkpoint

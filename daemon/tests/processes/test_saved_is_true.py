@@ -165,6 +165,32 @@ def test_restore_of_an_older_state_leaves_no_alarm(fleet: FleetFactory, tmp_path
     assert loss_of(master) is None
 
 
+def test_standby_that_was_off_finds_the_changes_that_an_older_database_lacks(fleet: FleetFactory, tmp_path: Path) -> None:
+    def copy_database(source: str, target: str) -> None:
+        with closing(sqlite3.connect(tmp_path / source)) as old, closing(sqlite3.connect(tmp_path / target)) as new:
+            old.backup(new)
+
+    def prepare(server: Server) -> None:
+        server.configure("master", f'promotion = "automatic"\ntakeover_after = 6\ntakeover_rank = {server.name[1:]}')
+        with_snapshots(place(share, "keep_last = 2"))(server)
+
+    (share := tmp_path / "share").mkdir()
+    old, new = fleet("m1", "m2", prepare=prepare).servers
+    fill(old)
+    create(old)
+    new.stop()
+    copy_database("sso.db", "dump")
+    old.ok("PUT", f"{CONFIGS}/a", {"properties": {"password": "changed"}})
+    create(old)
+    old.stop()
+    good = max(os.listdir(share))
+    copy_database("dump", "sso.db")
+    start_as_master(new)
+    loss = wait_for(lambda: loss_of(new), "the loss is reported", NEXT_SNAPSHOT)
+    create(new)
+    assert (loss["sentence"].endswith("it lacks at least 1 change"), loss["kept"], (share / good).exists()) == (True, good, True)
+
+
 def test_snapshot_that_could_not_be_restored_displaces_no_good_one(fleet: FleetFactory, tmp_path: Path) -> None:
     master, url = fleet("m1", prepare=with_snapshots(*SHORT_RETENTION))["m1"], f"sqlite:///{tmp_path}/sso.db"
     fill(master)

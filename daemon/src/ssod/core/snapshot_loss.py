@@ -30,11 +30,13 @@ class Census(msgspec.Struct, frozen=True):
     missing: dict[str, int]
     lacking: Groups
     definitions: Groups
+    versions: Groups | None = None
 
 
 class Loss(msgspec.Struct, frozen=True, omit_defaults=True):
     """`kept` is the last snapshot from before the loss. `went_back`: the whole database was put back to an earlier moment.
-    `lost_history`: at least so many entries have vanished together with their history.
+    `lost_history`: at least so many entries have vanished together with their history. `lost_changes`: at least so many
+    versions are gone, because the database went back.
     """
 
     sentence: str
@@ -43,6 +45,7 @@ class Loss(msgspec.Struct, frozen=True, omit_defaults=True):
     noticed_at: str = ""
     went_back: bool = False
     lost_history: int = 0
+    lost_changes: int = 0
 
     @property
     def kept_snapshot(self) -> KeptSnapshot:
@@ -60,7 +63,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
 class CensusTaker:
     def __init__(self) -> None:
-        self._known, self._lacking, self._definitions = ([0] * CENSUS_GROUPS for _ in range(3))
+        self._known, self._lacking, self._definitions, self._versions = ([0] * CENSUS_GROUPS for _ in range(4))
         self._missing = dict.fromkeys(_NOUNS, 0)
         self._checksum = 0
 
@@ -82,6 +85,7 @@ class CensusTaker:
             return
         hashed, group = zlib.crc32(f"{application}\0{kind}\0{name}".encode()), zlib.crc32(application.encode()) % CENSUS_GROUPS
         self._known[hashed % CENSUS_GROUPS] += 1
+        self._versions[hashed % CENSUS_GROUPS] += max(version, newest)
         self._checksum = (self._checksum + hashed // CENSUS_GROUPS) % (1 << 16)
         self._lacking[group] += max(0, lacking)
         if kind == "application":
@@ -90,7 +94,7 @@ class CensusTaker:
             self._missing[kind] += 1
 
     def finish(self) -> Census:
-        return Census(self._known, self._checksum, self._missing, self._lacking, self._definitions)
+        return Census(self._known, self._checksum, self._missing, self._lacking, self._definitions, self._versions)
 
 
 def _should_exist(kind: str, actions: list[str]) -> bool:
@@ -122,6 +126,9 @@ def judge_census(
     before, loss = previous.census, previous.loss or Loss("", previous.snapshot, previous.counter, now)
     unknown, lacking = _count_unknown(before, census, earlier=loss.lost_history), _count_lacking(before, census)
     parts = list(_describe_losses(before, census, unknown, sum(lacking)))
+    changes = _count_lost_changes(before, census, earlier=loss.lost_changes) if went_back else 0
+    if changes and not parts:
+        parts = [f"at least {changes} {'change' if changes == 1 else 'changes'}"]
     if not parts:
         return census, None
     cause = "the SSO database has gone back in time" if went_back else "values have vanished from the SSO database without ssod"
@@ -131,7 +138,9 @@ def judge_census(
         lacking=[old if lost else new for old, new, lost in zip(before.lacking, census.lacking, lacking, strict=True)],
         definitions=[_NO_EXCUSE if lost else new for new, lost in zip(census.definitions, lacking, strict=True)],
     )
-    return baseline, msgspec.structs.replace(loss, sentence=sentence, went_back=went_back, lost_history=unknown)
+    return baseline, msgspec.structs.replace(
+        loss, sentence=sentence, went_back=went_back, lost_history=unknown, lost_changes=changes
+    )
 
 
 def _count_unknown(before: Census, now: Census, *, earlier: int) -> int:
@@ -139,6 +148,13 @@ def _count_unknown(before: Census, now: Census, *, earlier: int) -> int:
     is_same = (before.known, before.checksum) == (now.known, now.checksum)
     gone = sum(max(0, old - new) for old, new in zip(before.known, now.known, strict=True))
     return max(gone, 0 if is_same else earlier or int(before.known == now.known))
+
+
+def _count_lost_changes(before: Census, now: Census, *, earlier: int) -> int:
+    """Later changes do not make up for the `earlier` ones. Release 0.3.0 did not count versions."""
+    if before.versions is None or now.versions is None or before.versions == now.versions:
+        return 0
+    return max(earlier, sum(max(0, old - new) for old, new in zip(before.versions, now.versions, strict=True)))
 
 
 def _count_lacking(before: Census, now: Census) -> list[int]:

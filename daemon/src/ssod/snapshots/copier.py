@@ -42,8 +42,8 @@ def _printable(text: str) -> str:
 
 
 class Copier:
-    """`on_saved` gets a snapshot that was just saved, for how many seconds its copy kept this host busy, and the highest counter in
-    the place. It returns the time of the first change that this snapshot lacks. `database_time` converts a monotonic time.
+    """`on_saved` gets a snapshot that was just saved, for how many seconds its copy kept this host busy, and what else the
+    copy has found. It returns the time of the first change that this snapshot lacks. `database_time` converts a monotonic time.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Copier:
         state: PlaceState,
         clock: Clock,
         warn: Callable[[str], None],
-        on_saved: Callable[[Made, float, int], int | None],
+        on_saved: Callable[[Made, float, Copied], int | None],
         database_time: Callable[[float], int],
     ) -> None:
         self.state = state
@@ -120,7 +120,7 @@ class Copier:
         self._backoff.reset()
         self._saved, self._checked_at, self._read_at = snapshot, self._clock.monotonic(), self._clock.monotonic()
         busy = min(self._clock.monotonic() - started, MAX_BUSY_PER_CPU_SECOND * copied.cpu_seconds)
-        unsaved_since = self._on_saved(snapshot, busy, copied.highest_counter)
+        unsaved_since = self._on_saved(snapshot, busy, copied)
         removal_error = copied.retention_problem and _printable(copied.retention_problem[:MAX_ERROR_LENGTH])
         if removal_error is not None and self.state.removal_error is None:
             self._warn(f"old snapshots in {self.state.name} cannot be removed: {removal_error}")

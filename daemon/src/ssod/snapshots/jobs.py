@@ -17,7 +17,7 @@ CopyState = Literal["saved", "missing", "damaged"]
 class Make(msgspec.Struct, frozen=True, tag=True):
     """`keyring` is a keyring document. `spare_directory` is used if `directory` cannot be written. `previous` and
     `highest_counter` are what the master remembers. `accepts_loss` releases the kept snapshot. `expected_time` is what
-    the database's clock should show, in seconds since 1970.
+    the database's clock should show, in seconds since 1970. `missed` is an earlier master's snapshot that this one had not known.
     """
 
     database: DatabaseConfig
@@ -33,11 +33,13 @@ class Make(msgspec.Struct, frozen=True, tag=True):
     accepts_loss: bool = False
     expiry_paused: bool = False
     expected_time: float = 0.0
+    missed: Checkpoint | None = None
 
 
 class Made(msgspec.Struct, frozen=True, tag=True):
     """The snapshot has every change before `taken_at` (microseconds, by the database's clock), and before `began` (monotonic).
-    `marks` are those that it has seen (db/snapshot_notes.py), and `rows` the number of rows in each table.
+    `marks` are those that it has seen (db/snapshot_notes.py), and `rows` the number of rows in each table. `follows` is
+    the counter of the snapshot that it was compared with.
     """
 
     directory: str
@@ -48,6 +50,7 @@ class Made(msgspec.Struct, frozen=True, tag=True):
     checkpoint: Checkpoint
     marks: dict[str, str]
     rows: dict[str, int]
+    follows: int = 0
 
 
 class Unfit(msgspec.Struct, frozen=True, tag=True):
@@ -87,6 +90,7 @@ class Copied(msgspec.Struct, frozen=True):
     retention_problem: str | None = None
     is_gone: bool = False
     highest_counter: int = 0
+    of_other_master: Checkpoint | None = None
 
 
 class Check(msgspec.Struct, frozen=True, tag=True):

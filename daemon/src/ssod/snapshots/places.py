@@ -5,6 +5,7 @@ from collections.abc import Collection
 from contextlib import AbstractContextManager
 from typing import IO, NamedTuple, Protocol
 
+from ssod.core.snapshot_loss import Checkpoint, choose_checkpoint
 from ssod.core.snapshots import Retention, SnapshotName, find_snapshots, order_snapshots, select_expired
 from ssod.errors import BackupDamaged, SnapshotFailed
 from ssod.snapshots.file import About, check_snapshot
@@ -33,10 +34,13 @@ class Place(Protocol):
 
 
 class SavedCopy(NamedTuple):
-    """`highest_counter` is that of all snapshots of this series in the place. `retention_problem` is no failure."""
+    """`highest_counter` is that of all snapshots of this series in the place. `retention_problem` is no failure. `of_other_master`
+    is the newest snapshot there that another server has made.
+    """
 
     highest_counter: int
     retention_problem: str | None
+    of_other_master: Checkpoint | None = None
 
 
 def save_copy(place: Place, source: IO[bytes], name: SnapshotName, sha256: str, retention: Retention | None) -> SavedCopy:
@@ -61,7 +65,10 @@ def save_copy(place: Place, source: IO[bytes], name: SnapshotName, sha256: str, 
     if retention and not header.about.expiry_paused:
         expired = select_expired(snapshots, name, retention, counters, header.about.kept_snapshot)
     highest = max(order.counter for order in order_snapshots(counters, name.taken_at).values())
-    return SavedCopy(highest, _try_delete(place, expired))
+    of_others = (
+        about.checkpoint(str(each)) for each, about in abouts.items() if about.made_by != header.about.made_by and snapshots[each]
+    )
+    return SavedCopy(highest, _try_delete(place, expired), choose_checkpoint(of_others))
 
 
 def check_copy(place: Place, name: SnapshotName, *, reads: bool, deletes: bool) -> CopyState:

@@ -15,7 +15,7 @@ from ssod.db.snapshot_notes import Notes
 from ssod.errors import SnapshotFailed, SsodError
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.snapshots.copier import Backoff, Copier, describe_failure
-from ssod.snapshots.jobs import Made, Make, Unfit
+from ssod.snapshots.jobs import Copied, Made, Make, Unfit
 from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.snapshots.repository import PlaceState, SnapshotRepository
 from ssod.snapshots.targets import find_targets, own_directory, place_kind
@@ -59,6 +59,9 @@ class SnapshotScheduler(ServiceBase):
         self._unstored: tuple[Checkpoint, dict[str, str]] | None = None
         self._storing = asyncio.Lock()
         self._highest_counter = 0
+        # An earlier master may have made snapshots with these counters while this server was off. `_missed` is not yet compared.
+        self._unknown_counters: range | None = None
+        self._missed: Checkpoint | None = None
         self._unfit_row: Unfit | None = None
         self._row_counts: dict[str, int] = {}
         self._count_rows_at = self._node.clock.monotonic() + self._check_interval
@@ -165,9 +168,12 @@ class SnapshotScheduler(ServiceBase):
                 self._copiers[name].copy_if_due(self._newest, target)
             self._copiers[name].check_if_due(target, self._check_interval)
 
-    def _on_saved(self, snapshot: Made, busy: float, highest_counter: int) -> int | None:
-        if highest_counter > self._highest_counter:  # an earlier master had a clock that was ahead
-            self._highest_counter = highest_counter
+    def _on_saved(self, snapshot: Made, busy: float, copied: Copied) -> int | None:
+        if copied.highest_counter > self._highest_counter:  # an earlier master had a clock that was ahead
+            self._highest_counter = copied.highest_counter
+            self.note_change(is_urgent=True)
+        if (other := copied.of_other_master) is not None and self._unknown_counters and other.counter in self._unknown_counters:
+            self._missed, self._unknown_counters = other, range(other.counter + 1, self._unknown_counters.stop)
             self.note_change(is_urgent=True)
         if self._last_run is not None:
             self._last_run = self._last_run._replace(copying=max(self._last_run.copying, busy))
@@ -192,6 +198,12 @@ class SnapshotScheduler(ServiceBase):
         self._update_copiers()  # they must know the changes before this snapshot, because their copy may fail
         self._backoff.reset()
         self._note_checkpoint(made.checkpoint, made.marks)
+        if made.marks or accepts_loss:  # a person has chosen this state
+            self._unknown_counters, self._missed = range(0), None
+        elif self._unknown_counters is None:
+            self._unknown_counters = range(made.follows + 1, made.checkpoint.counter)
+        elif self._missed is job.missed:
+            self._missed = None
         self._newest, self._last_run = made, LastRun(started, self._node.clock.monotonic() - started)
         # The worker reads the key for snapshots and gets the keyring before it begins. A change of these is urgent.
         self._changed_at = made.began if self._last_change > made.began or self._last_urgent_change > started else None
@@ -247,4 +259,5 @@ class SnapshotScheduler(ServiceBase):
             accepts_loss,
             node.clock_guard.is_expiry_paused,
             node.clock_guard.earliest_database_time(),
+            self._missed,
         )

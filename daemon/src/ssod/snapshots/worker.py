@@ -36,7 +36,9 @@ def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copi
             saved = SavedCopy(0, standby.read_removal_error())
         else:
             saved = save_copy(_open_place(target), source, name, snapshot.sha256, target.retention)
-    return jobs.Copied(sum(os.times()[:4]), saved.retention_problem, highest_counter=saved.highest_counter)
+    return jobs.Copied(
+        sum(os.times()[:4]), saved.retention_problem, highest_counter=saved.highest_counter, of_other_master=saved.of_other_master
+    )
 
 
 def _check(job: jobs.Check) -> jobs.CopyState:

@@ -86,11 +86,11 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
             moment = datetime.fromtimestamp(taken_at // 1_000_000, UTC)
             current, notes = _check_database(connection, keyring).hex(), read_notes(connection)
             previous, highest_counter = _find_previous(job, series, notes.checkpoint)
-            census, loss = take_census(connection), None
+            census, loss, stored = take_census(connection), None, notes.checkpoint
+            if job.missed is not None and not (previous and previous.loss):
+                previous, stored = job.missed, Checkpoint("", 0)  # the database has never had its checkpoint
             if not job.accepts_loss:
-                census, loss = judge_census(
-                    census, format_timestamp(moment), previous=previous, stored=notes.checkpoint, marks=notes.marks
-                )
+                census, loss = judge_census(census, format_timestamp(moment), previous=previous, stored=stored, marks=notes.marks)
             about = About(
                 job.environment,
                 keyring.environment,
@@ -118,7 +118,8 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
             return Unfit(error.problem, error.key, noted)
         name = SnapshotName(moment, series, header.size)
         directory.publish(draft, name)
-    return Made(str(directory.path), str(name), header.sha256, taken_at, began, about.checkpoint(str(name)), notes.marks, rows)
+    checkpoint, follows = about.checkpoint(str(name)), previous.counter if previous else 0
+    return Made(str(directory.path), str(name), header.sha256, taken_at, began, checkpoint, notes.marks, rows, follows)
 
 
 def _find_previous(job: Make, series: str, stored: Checkpoint | None) -> tuple[Checkpoint | None, int]:
