@@ -172,11 +172,12 @@ def membership_errors(*, name: str, members: t.Sequence[str], status: str) -> li
 
 def fencing_errors(*, name: str, members: t.Sequence[str], output: str) -> list[str]:
     """After the devices were added. `output` is the XML of crm_mon on the member `name`, and then the devices that it knows."""
-    errors = []
+    errors, on_standby = [], set(re.findall(r'<node name="([^"]*)"[^>]* standby="true"', output))
     for other in sorted(set(members) - {name}):
         device = f"sso-fence-{other}"
         state = "".join(re.findall(f'<resource id="{re.escape(device)}".*', output)[:1])
-        if 'role="Started"' not in state or 'failed="true"' in state:
+        may_run = set(members) - {other} - on_standby  # a member on standby runs no device, but can still use it
+        if may_run and ('role="Started"' not in state or 'failed="true"' in state):
             failures = re.findall(f'<failure op_key="{re.escape(device)}_.*? node="(.*?)" exitstatus="(.*?)" exitreason="(.*?)"', output)
             reasons = ", ".join(f"on {node}: {reason or status}" for node, status, reason in failures) or "it runs nowhere"
             errors.append(

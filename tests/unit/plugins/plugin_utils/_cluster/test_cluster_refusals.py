@@ -73,6 +73,8 @@ def test_started_cluster_needs_all_members_and_a_quorum() -> None:
         ('<resource id="sso-fence-c2" role="Started"/>\n sso-fence-c2', None),
         ('<resource id="sso-fence-c2" role="Started"/>', "c1 has no fence device for c2"),
         ('<resource id="sso-fence-c2" role="Stopped"/>', "(it runs nowhere)"),
+        ('<node name="c1" id="1" standby="true"/>\n<resource id="sso-fence-c2" role="Stopped"/>\n sso-fence-c2', None),
+        ('<node name="c2" id="2" standby="true"/>\n<resource id="sso-fence-c2" role="Stopped"/>\n sso-fence-c2', "(it runs nowhere)"),
         ('<failure op_key="sso-fence-c2_start_0" node="c1" exitstatus="error" exitreason=""/>', "(on c1: error)"),
     ],
 )
