@@ -99,6 +99,7 @@ unit_credential:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_credential_view
 
 UNIT_CREDENTIAL_KEY_FIELDS = ("application", "unit", "credential")
@@ -125,6 +126,18 @@ def unit_credential_api_path(params: t.Mapping[str, t.Any]) -> tuple[str, ...]:
     return ("applications", params["application"], "unit-credentials", params["unit"], params["credential"])
 
 
+def read_unit_credential(module: SsoModule) -> Fields:
+    """After a restore of the database, a grant that only the local copies have is `lost`."""
+    key = pick_fields(module.params, UNIT_CREDENTIAL_KEY_FIELDS)
+    try:
+        response = module.api.find(*unit_credential_api_path(module.params))
+    except SsodRefusal as refusal:
+        if refusal.problem != "row-not-trusted":
+            raise
+        return {**key, "state": "lost"}
+    return {**key, "state": "absent"} if response is None else unit_credential_view(response)
+
+
 def apply_unit_credential_plan(module: SsoModule, plan: ChangePlan) -> Fields:
     if plan.predicted["state"] == "absent":
         module.api.delete(*unit_credential_api_path(module.params))
@@ -149,8 +162,7 @@ def validate_grant_in_check_mode(module: SsoModule, plan: ChangePlan) -> None:
 def main() -> None:
     module = SsoModule(SPEC, returns="unit_credential", required_if=[("state", "present", ("config", "field"))])
     with module.reporting_errors():
-        response = module.api.find(*unit_credential_api_path(module.params))
-        before = {**pick_fields(module.params, UNIT_CREDENTIAL_KEY_FIELDS), "state": "absent"} if response is None else unit_credential_view(response)
+        before = read_unit_credential(module)
         plan = plan_unit_credential(before, module.params)
         validate_grant_in_check_mode(module, plan)
         after = module.apply_plan(plan, lambda: apply_unit_credential_plan(module, plan))

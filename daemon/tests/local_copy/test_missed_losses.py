@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import Any
 
 import pytest
 from history_fixtures import FIELDS, OWNER, USER, caller, config, define, load, read, states, write
@@ -10,12 +12,15 @@ from offline_fixtures import Site, password, unit_password
 from simulation import ADMIN
 from timeline import Snapshot
 
+from ssod.applications.plan import ApplicationSpec
 from ssod.db.records import UnitCredential
-from ssod.errors import RollbackRefused, RowNotTrusted, VersionNotFound
-from ssod.schemas.applications import ApplicationType
+from ssod.errors import RollbackRefused, RowNotTrusted, VersionNotFound, WouldLoseData
+from ssod.local_copy.status import describe_local_copy
+from ssod.schemas.applications import ApplicationType, Field
 
 OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
 BOB, GRANT = caller("user:bob"), UnitCredential("app.service", "pw", "store", "db", "password")
+SPEC = ApplicationSpec("store", "", "", (OWNER.caller.name,), (USER.caller.name,), FIELDS, True, None, {})
 
 
 async def dump(site: Site) -> Snapshot:
@@ -93,6 +98,97 @@ def test_lost_value_does_not_enter_a_later_field_with_the_same_name(on_site: OnS
     on_site(scenario)
 
 
+@pytest.mark.parametrize("name", ["m1", "s1"])
+def test_field_that_only_a_lost_definition_has_is_removed_with_its_values(on_site: OnSite, name: str) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], await dump(site)
+        site.stop("s1")
+        await define(m1, "store", fields=(*FIELDS, Field("token", masked=True)))
+        await write(m1, "db", {"host": "new", "token": "for ann"})
+        await put_back(site, snapshot, "s1")
+        with pytest.raises(WouldLoseData):
+            await site[name].applications.put(ADMIN, SPEC, None, accept_loss=False, dry_run=False)
+        await define(site[name], "store")
+        await site.catch_up()
+        await define(site[name], "store", fields=(*FIELDS, Field("token")), users=("user:ann", "user:bob"))
+        await site.catch_up()
+        assert (await m1.configs.get(BOB, "store", "db", reveal=True)).properties == {"host": "new"}
+        await repair(site, "restore")
+        assert (await m1.configs.get(BOB, "store", "db", reveal=True)).properties == {"host": "new"}
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("change", [{"fields": FIELDS[:1]}, {"type": ApplicationType.INDIVIDUAL}], ids=["field", "type"])
+def test_values_that_only_the_copies_have_count_as_a_loss_of_data(on_site: OnSite, change: dict[str, Any]) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], site.snapshot()
+        await write(m1, "db", {"password": "only copy"})
+        await put_back(site, snapshot)
+        with pytest.raises(WouldLoseData) as refusal:
+            await m1.applications.put(ADMIN, SPEC._replace(**change), None, accept_loss=False, dry_run=False)
+        assert ["only local copies" in each for each in refusal.value.conditions] == [True]
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("name", ["m1", "s1"])
+def test_edit_of_an_application_undoes_no_lost_change_that_it_does_not_name(on_site: OnSite, name: str) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = site["m1"]
+        await dump(site)
+        await define(m1, "store", enabled=False)
+        snapshot = site.snapshot()
+        await site.catch_up()
+        site.stop("s1")
+        await define(m1, "store", users=("user:ann", "user:bob"))
+        await put_back(site, snapshot, "s1")
+        shown = await site[name].applications.get(ADMIN, "store")
+        await define(site[name], "store", users=(*shown.users, "user:carol"), enabled=None)
+        await site.catch_up()
+        assert (shown.enabled, await password(m1, "db", BOB)) == (True, "old")
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("name", ["m1", "s1"])
+def test_lost_members_of_a_role_are_listed_and_withdrawn_one_by_one(on_site: OnSite, name: str) -> None:
+    async def scenario(site: Site) -> None:
+        async def auditors() -> tuple[list[str], list[str]]:
+            return next(
+                (each.members, each.lost) for each in await site[name].roles.list_roles(ADMIN) if each.role == "sso_auditor"
+            )
+
+        snapshot = await dump(site)
+        site.stop("s1")
+        await site["m1"].roles.replace_members(ADMIN, "sso_auditor", ["user:a", "user:b"], dry_run=False)
+        await put_back(site, snapshot, "s1")
+        assert await auditors() == ([], ["user:a", "user:b"])
+        replace = partial(site[name].roles.replace_members, ADMIN, "sso_auditor", ["user:c"], keep_lost=["user:a"])
+        assert [(await replace(dry_run=each)).changes.removed for each in (True, False, False)] == [["user:b"], ["user:b"], []]
+        await site.catch_up()
+        await repair(site, "restore")
+        assert await auditors() == (["user:a", "user:c"], [])
+
+    on_site(scenario)
+
+
+def test_master_warns_until_the_refusals_after_a_wrong_dump_have_ended(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, wrong = site["m1"], await dump(site)
+        await write(m1, "db", {"password": "new"})
+        right = site.snapshot()
+        await put_back(site, wrong)
+        await put_back(site, right)
+        copy = describe_local_copy(m1.node, m1.copy)
+        assert copy is not None
+        assert (copy.newer_rows, copy.awaits_decision) == (0, True)
+        await repair(site, "restore")
+        assert not m1.node.rights.decisions.has_undecided_loss()
+
+    on_site(scenario)
+
+
 def test_destroyed_version_of_a_restored_database_is_neither_read_nor_made_current(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         m1 = site["m1"]
@@ -126,6 +222,7 @@ def test_running_server_is_not_removed_while_it_may_have_the_only_copy_of_a_valu
         m1, snapshot = site["m1"], await dump(site)
         await write(m1, "db", {"password": "new"})
         await put_back(site, snapshot)
+        site.cut_off("m2")  # from the database
         with pytest.raises(RowNotTrusted, match="only copy"):
             await site.remove("m2", by=m1)
         await repair(site, way) if way == "restore" else site.stop("m2")

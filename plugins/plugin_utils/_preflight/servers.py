@@ -83,7 +83,8 @@ def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any 
             " the cluster, then move it from group sso_cluster to sso_servers"
         )
     # ssod refuses this too, but only after the member has left its cluster.
-    if steps and "server" in looks.get(host, {}) and any((each.get("local_copy") or {}).get("newer_rows") for each in looks.values()):
+    copies = [each.get("local_copy") or {} for each in looks.values()]
+    if steps and "server" in looks.get(host, {}) and any(each.get("newer_rows") or each.get("awaits_decision") for each in copies):
         errors.append(
             f"local copies have configurations or rights that the database has lost, and {host} may have the only copy: decide about them"
             " first (docs/operations/offline.md, After a restore)"

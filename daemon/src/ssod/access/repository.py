@@ -46,16 +46,34 @@ def read_role_members(connection: SigningConnection) -> Members:
     return members
 
 
-def write_role_members(connection: SigningConnection, role: str, desired: frozenset[str]) -> frozenset[str]:
-    """Returns the earlier members. The transaction must have locked the environment."""
+def _find_lost_members(connection: SigningConnection) -> dict[RowId, int]:
+    """The members that only local copies have, with their times."""
+    signer, prefix = connection.signer, f"{ROLE_MEMBERS.name}/"
+    named = {
+        RowId(ROLE_MEMBERS.name, tuple(right.removeprefix(prefix).split("/", 1))): rank
+        for right, rank in signer.lost_rights.items()
+        if right.startswith(prefix)
+    }
+    own = signer.recall(connection, ROLE_MEMBERS, {}, is_whole_table=True)
+    return {
+        row: each.stamp
+        for row, each in own.items()
+        if each.row is not None and not signer.decisions.has_withdrawn(row_right(row), each.stamp)
+    } | named
+
+
+def write_role_members(
+    connection: SigningConnection, role: str, desired: frozenset[str], kept_lost: Collection[str] = ()
+) -> frozenset[str]:
+    """Returns the earlier members. This withdraws the lost members too, except `kept_lost`. The transaction must have locked the
+    environment.
+    """
     columns = t.role_member.c
     before = read_role_members(connection).get(role, frozenset())
     delete_signed_rows(connection, ROLE_MEMBERS, columns.role == role, columns.principal.not_in(sorted(before & desired)))
-    for row, lost in connection.signer.recall(connection, ROLE_MEMBERS, {}, is_whole_table=True).items():
-        if row.key[0] == role and row.key[1] not in desired:
-            connection.signer.withdraw([row_right(row)], lost.stamp)
-    role_right = row_right(RowId(ROLE_MEMBERS.name, (role,)))
-    connection.signer.withdraw_lost_rights(role_right, {f"{role_right}/{each}" for each in desired})
+    for row, time in _find_lost_members(connection).items():
+        if row.key[0] == role and row.key[1] not in desired and row.key[1] not in kept_lost:
+            connection.signer.withdraw([row_right(row)], time)
     if added := sorted(desired - before):
         connection.execute(
             insert(t.role_member), [connection.signer.sign(ROLE_MEMBERS, {"role": role, "principal": each}) for each in added]
@@ -116,13 +134,18 @@ class AccessRepository(Repository):
             disabled_at = _sso_disabled_at(connection, connection.execute(_SELECT_SSO_SWITCH).mappings().one())
             return AccessPolicy(tuple(applications), members, disabled_at, read_revocations(connection), unchecked, stamps)
 
-    def replace_role_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
+    def list_lost_members(self) -> list[RowId]:
+        """The database may have some of them again."""
+        with self._database.read_only_connection() as connection:
+            return list(_find_lost_members(connection))
+
+    def replace_role_members(self, role: str, principals: Iterable[str], kept_lost: Collection[str] = ()) -> frozenset[str]:
         """Returns the earlier members. This also deletes the rows of the role that do not count."""
         with self._database.transaction() as connection:
             connection.signer.require_keyring()
             # let two requests at the same time run one after the other
             lock_and_read_environment(connection)
-            return write_role_members(connection, role, frozenset(principals))
+            return write_role_members(connection, role, frozenset(principals), kept_lost)
 
     def set_sso_disabled(self, disabled_at: datetime | None) -> datetime | None:
         """Disable SSO from `disabled_at` on, unless it is disabled already. If `disabled_at` is None, enable it. Returns when SSO

@@ -32,17 +32,22 @@ class RoleService:
         self._policy = policy
         self._executor = executor
 
-    async def list_roles(self, call: Call) -> list[schemas.Role]:
+    async def list_roles(self, call: Call) -> list[schemas.ListedRole]:
         self._authorizer.authorize(call, "read roles", audit="never")
         stored = await self._read_stored_members()
+        lost = await self._read_lost_members(stored)
         return [
-            schemas.Role(role=role, members=sorted(stored[role]), configured=self._configured_members(role))
+            schemas.ListedRole(
+                role=role, members=sorted(stored[role]), configured=self._configured_members(role), lost=sorted(lost[role])
+            )
             for role in ENVIRONMENT_ROLES
         ]
 
-    async def replace_members(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> schemas.RoleWritten:
-        """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOutCaller if the caller would lose the
-        right to undo the change.
+    async def replace_members(
+        self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool, keep_lost: Sequence[str] = ()
+    ) -> schemas.RoleWritten:
+        """Replace the members of a role, also those that a restored database has lost, except `keep_lost`. Raises InvalidValue,
+        RoleNotFound, and WouldLockOutCaller if the caller would lose the right to undo the change.
         """
         permit = self._authorizer.authorize(call, "manage roles", audit="later")
         if role not in ENVIRONMENT_ROLES:
@@ -54,13 +59,12 @@ class RoleService:
         before = stored[role]
         rights = self._repository.rights
         has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in rights.problems)
-        # Those that `desired` omits are withdrawn.
-        may_have_lost_members = rights.lost_rows.is_likely or bool(rights.decisions.list_lost_rights())
-        if (desired != before or has_rejected_rows or may_have_lost_members) and not dry_run:
+        withdrawn = (await self._read_lost_members(stored))[role] - desired - set(keep_lost)
+        if (desired != before or has_rejected_rows or withdrawn) and not dry_run:
             permit.audit("manage roles", role)
-            before = await self._executor(self._repository.replace_role_members, role, desired)
+            before = await self._executor(self._repository.replace_role_members, role, desired, keep_lost)
             await self._policy.reload_after_change([])
-        changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
+        changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired | withdrawn))
         return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
 
     async def _read_stored_members(self) -> dict[str, frozenset[str]]:
@@ -69,6 +73,12 @@ class RoleService:
         if self._policy.unchecked_grants != RoleGrants():
             raise self._repository.rights.missing_secret_error()
         return self._policy.stored_grants.members_by_role()
+
+    async def _read_lost_members(self, stored: dict[str, frozenset[str]]) -> dict[str, set[str]]:
+        rights = self._repository.rights
+        may_have_some = rights.lost_rows.is_likely or bool(rights.decisions.list_lost_rights())
+        rows = await self._executor(self._repository.list_lost_members) if may_have_some else []
+        return {role: {row.key[1] for row in rows if row.key[0] == role} - stored[role] for role in ENVIRONMENT_ROLES}
 
     def _configured_members(self, role: str) -> list[str]:
         return sorted(self._policy.configured_grants.members_by_role()[role])

@@ -31,7 +31,9 @@ class RoleRoutes(RouteGroup):
         problems=(RoleNotFound, WouldLockOutCaller, VersionConflict, InvalidValue),
     )
     async def put_role(self, request: Request, body: RoleBody) -> schemas.RoleWritten:
-        return await self._roles.replace_members(request.call, request.path[0], body.members, dry_run=request.query_flag("dry_run"))
+        return await self._roles.replace_members(
+            request.call, request.path[0], body.members, dry_run=request.query_flag("dry_run"), keep_lost=body.keep_lost
+        )
 
     @route("GET", "/v1/sso", "Whether SSO is enabled in the environment", OPEN_TO_ANYBODY, problems=(DatabaseUnavailable,))
     async def show_sso(self, _request: Request) -> schemas.Sso:

@@ -87,7 +87,10 @@ class ApplicationBody(RequestBody):
 
 
 class RoleBody(RequestBody):
+    """The members that a restored database has lost are withdrawn, unless they are among `members` or `keep_lost`."""
+
     members: Annotated[list[Name], msgspec.Meta(max_length=limits.MAX_ROLE_MEMBERS)]
+    keep_lost: Annotated[list[Name], msgspec.Meta(max_length=limits.MAX_ROLE_MEMBERS)] = []
 
 
 class SsoBody(RequestBody):

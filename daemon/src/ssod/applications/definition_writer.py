@@ -3,7 +3,7 @@
 Each function sends a constant number of statements.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from sqlalchemy import select, text
 
@@ -19,6 +19,7 @@ from ssod.db.grant_writer import add_grant_deletion
 from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, read_newest_versions
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import APPLICATIONS, UNIT_GRANTS, Columns
 
 
@@ -43,6 +44,20 @@ def require_own_name(name: str, identity: int | None, newer: RowState | None) ->
     """Raises RowNotTrusted if another application waits to get this name back."""
     if newer is not None and newer.row is not None and newer.identity != identity:
         raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
+
+
+def _void_lost_values(signer: RowSigner, application: str, fields: Iterable[str]) -> None:
+    """A local copy may have lost values of these fields. A later field with the same name must not get them."""
+    if not signer.is_copying and (keys := [removed_field_key(application, each) for each in fields]):
+        signer.withdraw(keys, max(signer.decisions.find_loss(application), *(signer.lost_rights.get(each, 0) for each in keys)))
+
+
+def remove_lost_fields(signer: RowSigner, desired: Application, newer: RowState | None) -> None:
+    """Remove the fields that only a lost definition has. `newer` is this server's, which the ledger may not name yet."""
+    fields = signer.decisions.list_lost_fields(desired.name)
+    if newer is not None and newer.row is not None:
+        fields |= {each["name"] for each in newer.row.columns["fields"]}
+    _void_lost_values(signer, desired.name, fields - {each.name for each in desired.fields})
 
 
 def add_definition(history: HistoryWriter, application: Application, old: Columns | None) -> None:
@@ -83,8 +98,7 @@ def record_replacement(
         attributes=application_to_row(before, before.version),
         grants=add_grant_deletions(history, before.name, deleting),
     )
-    if not history.connection.signer.is_copying:  # a local copy may have lost values of these fields
-        history.connection.signer.withdraw(removed_field_key(before.name, each) for each in deleting if each != ALL_DATA_MARKER)
+    _void_lost_values(history.connection.signer, before.name, set(deleting) - {ALL_DATA_MARKER})
     change = change._replace(current=before.version, content=None if before.rejected else content)
     return history.record(before, "application", change, newest or _read_newest(history.connection, [before.name])[before.name])
 
@@ -129,6 +143,7 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
     newer = recall_definitions(connection, {name: rows[name]._mapping for name in names})
     for each in applications:
         require_own_name(each.name, each.created_at, newer.get(each.name))
+        remove_lost_fields(connection.signer, each, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
         change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))
         stored.append(each._replace(version=record_replacement(history, before, change, (), newest[each.name])))

@@ -1,5 +1,6 @@
 """Creates, changes and deletes applications: their type, their fields, and who may use them."""
 
+from contextlib import suppress
 from functools import partial
 
 from ssod.access.authorizer import Permit
@@ -7,8 +8,10 @@ from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.definition_writer import changed_properties
 from ssod.applications.plan import (
     ApplicationSpec,
+    add_lost_rights,
     describe_data_deletions,
     describe_long_lists,
+    describe_losses_in_copies,
     plan_application_change,
     unusable_application_reasons,
 )
@@ -42,9 +45,12 @@ class ApplicationService(ServiceBase):
         return [a for a in applications if self._authorizer.has_right(caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
+        """Callers edit this and store it. So after a restore, it has the rights that `put` would otherwise withdraw."""
         application = await self._get_stored(name)
+        with suppress(RowNotTrusted):  # a lost namesake is another application
+            application = await self._executor(self._repository.find_newest, name) or application
         self._authorizer.authorize(call, "read application", application, audit="never")
-        return application
+        return add_lost_rights(application, self._node.rights.decisions)
 
     async def _get_stored(self, name: str) -> Application:
         try:
@@ -70,7 +76,7 @@ class ApplicationService(ServiceBase):
         self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
     ) -> tuple[Application, Plan]:
         before = await self._find_newest(call, spec.name)
-        after = spec.apply_to(before)
+        after = spec.apply_to(before and add_lost_rights(before, self._node.rights.decisions))
         permit, right = self._authorize_change(call, before, after)
         require_expected_version(f"application {after.name}", before.version if before else 0, if_version)
         # Only this type gives more than the others: the credentials of a host to all users on it.
@@ -86,19 +92,21 @@ class ApplicationService(ServiceBase):
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
         usage, plan = await self._plan(before, after, accept_loss=accept_loss)
         if not plan.changes:
-            return after, await self._withdraw_lost_rights(permit, right, after, dry_run=dry_run)
+            return after, Plan(
+                changes=await self._withdraw_lost_rights(permit, right, after, dry_run=dry_run), destroys=plan.destroys
+            )
         if dry_run:
             return after, plan
         permit.audit(right, after.name)
         return await self._store(permit, before, after, usage), plan
 
-    async def _withdraw_lost_rights(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> Plan:
+    async def _withdraw_lost_rights(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> list[str]:
         withdraw = partial(self._repository.withdraw_lost_rights, after)
         extra = await self._executor(withdraw, dry_run=True)
         if extra and not dry_run:
             permit.audit(right, after.name)
             extra = await self._executor(withdraw, dry_run=False)
-        return Plan(changes=[f"{each} is withdrawn from a definition that the database has lost" for each in extra], destroys=[])
+        return [f"{each} is withdrawn from a definition that the database has lost" for each in extra]
 
     async def restore(self, call: Call, before: Application | None, old: Application, *, dry_run: bool) -> Plan:
         """Make an old version of the definition the current one. Raises WouldLoseData if the history could not undo this."""
@@ -141,6 +149,8 @@ class ApplicationService(ServiceBase):
     async def _plan(self, before: Application | None, after: Application, *, accept_loss: bool) -> tuple[ApplicationUsage, Plan]:
         usage = await self._count_affected_data(before, after)
         plan = plan_application_change(before, after, usage)
+        if before is not None:
+            plan.destroys.extend(describe_losses_in_copies(before, after, self._node.rights.decisions))
         is_lowered = before is not None and after.history.at_least(before.history) != after.history
         if is_lowered and await self._executor(self._repository.has_old_values, after.name):
             plan.destroys.append("old versions beyond the new limits of the history are removed")

@@ -149,6 +149,11 @@ class Decisions(NamedTuple):
         ranks = {key.removeprefix(_LOST_RIGHT_PREFIX): self._rank_of_loss(key) for key in keys}
         return {right: rank for right, rank in ranks.items() if rank and not self.has_withdrawn(right, rank)}
 
+    def list_lost_fields(self, application: str) -> set[str]:
+        """The fields that only a lost definition has, and that nobody has removed."""
+        prefix = removed_field_key(application, "")
+        return {each.removeprefix(prefix) for each in self.list_lost_rights() if each.startswith(prefix)}
+
     def describe_lost_rights(self, ranks: Mapping[str, int]) -> dict[str, Withdrawal]:
         """What the ledger must say, so that a server without these rows can withdraw their rights too."""
         named = self.list_lost_rights()

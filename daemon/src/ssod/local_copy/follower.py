@@ -9,7 +9,7 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, Known, RowState, find_newer, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, find_newer, parse_destruction_key, removed_field_key
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.db.changes import Change
@@ -63,6 +63,9 @@ def _find_lost_rights(table: SignedTable, lost: RowState, mirror: RowState | Non
     if lost.row is None or (stored is None and table is tables.APPLICATIONS):
         return set()
     rights = table.rights_of(lost.row.columns) - (table.rights_of(stored.columns) if stored else set())
+    if stored is not None and table is tables.APPLICATIONS:
+        fields = {each["name"] for each in lost.row.columns["fields"]} - {each["name"] for each in stored.columns["fields"]}
+        rights |= {removed_field_key(stored.columns["name"], each) for each in fields}
     return {each for each in rights if not decisions.has_withdrawn(each, lost.stamp)}
 
 

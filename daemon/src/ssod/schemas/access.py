@@ -11,8 +11,13 @@ class Role(ApiAnswer, frozen=True, kw_only=True):
     configured: list[str]
 
 
+# `lost` members are only in local copies. They count again after `ssoctl database repair --newer-rows restore`.
+class ListedRole(Role, frozen=True, kw_only=True):
+    lost: list[str] = []
+
+
 class Roles(ApiAnswer, frozen=True, kw_only=True):
-    roles: list[Role]
+    roles: list[ListedRole]
 
 
 class MemberChanges(ApiAnswer, frozen=True, kw_only=True):

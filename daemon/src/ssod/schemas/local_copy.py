@@ -4,13 +4,15 @@ from ssod.schemas.base import ApiAnswer, Bytes, Time
 
 
 # `problem` says why this server would not serve after a start without the database. `warning` says why the copy gets old.
-# `newer_rows` are the configurations and rights that it has and the database lacks.
+# `newer_rows` are the configurations and rights that it has and the database lacks. `awaits_decision`: this server is
+# the master, and a server has found such rows since the last decision.
 class LocalCopy(ApiAnswer, frozen=True, kw_only=True):
     works: bool
     problem: str | None = None
     warning: str | None = None
     configurations: int = 0
     newer_rows: int = 0
+    awaits_decision: bool = False
     current_at: Time | None = None
     ends_at: Time | None = None
 
@@ -23,6 +25,11 @@ def describe_copy_warnings(copy: LocalCopy) -> list[str]:
         warnings.append(
             f"its local copy has configurations or rights that the database lacks ({copy.newer_rows:,}):"
             " run `ssoctl database repair --newer-rows restore` on the master, or `discard` them"
+        )
+    elif copy.awaits_decision:
+        warnings.append(
+            "a server has found configurations that the database lacked, so some changes are refused:"
+            " run `ssoctl database repair --newer-rows restore` on the master"
         )
     return warnings
 

@@ -5,7 +5,6 @@ from ssod.core.ha.ledger import Ledger, server_removal_record, sign_ledger_recor
 from ssod.core.newest import HINT_DECIDE
 from ssod.errors import RowNotTrusted
 from ssod.node.context import ServiceContext
-from ssod.node.ha.database_check import EPOCH_REPLY_TIMEOUT
 
 
 async def remove_server(context: ServiceContext, name: str) -> None:
@@ -33,7 +32,7 @@ async def _is_running(context: ServiceContext, name: str) -> bool:
     if (server := context.node.view.enrolled.get(name)) is None:
         return False
     try:
-        await context.ha.peers.read_epoch(server, EPOCH_REPLY_TIMEOUT)
+        await context.ha.ledger_sync.pull(server)  # a server answers this even without its database
     except PeerFailed:
         return False
     return True

@@ -12,7 +12,7 @@ from ssod.cli.common.principals import exclude_principals, warn_of_unknown_princ
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import roles_table
-from ssod.schemas.access import Role, Roles, RoleWritten
+from ssod.schemas.access import ListedRole, Roles, RoleWritten
 
 app = typer.Typer(no_args_is_help=True, help="Choose the administrators and auditors.")
 
@@ -43,7 +43,7 @@ def set_role_members(
     as_json: AsJson = False,
 ) -> None:
     """Replace the members of a role."""
-    _put_role_members(get_session(context).client, role, principals or [], dry_run=dry_run, as_json=as_json)
+    _put_role_members(get_session(context).client, role, principals or [], [], dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -52,8 +52,9 @@ def add(
 ) -> None:
     """Add members to a role."""
     client = get_session(context).client
-    members = _get_role(client, role).members
-    _put_role_members(client, role, sorted({*members, *exclude_principals(principals, members)}), dry_run=dry_run, as_json=as_json)
+    current = _get_role(client, role)
+    members = sorted({*current.members, *exclude_principals(principals, current.members)})
+    _put_role_members(client, role, members, current.lost, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -63,7 +64,7 @@ def remove(
     """Remove members from a role. Members in a server's configuration file must be removed from that file."""
     client = get_session(context).client
     current = _get_role(client, role)
-    absent = sorted(exclude_principals(set(principals), current.members))
+    absent = sorted(exclude_principals(set(principals), [*current.members, *current.lost]))
     if absent:
         raise UsageError(
             f"not among the members of {role}, and nothing was changed: {', '.join(absent)}",
@@ -74,10 +75,11 @@ def remove(
             ],
             next_step=f"see {LIST_ROLES_COMMAND}",
         )
-    _put_role_members(client, role, sorted(exclude_principals(current.members, principals)), dry_run=dry_run, as_json=as_json)
+    members, lost = (sorted(exclude_principals(each, principals)) for each in (current.members, current.lost))
+    _put_role_members(client, role, members, lost, dry_run=dry_run, as_json=as_json)
 
 
-def _get_role(client: SsodClient, role: str) -> Role:
+def _get_role(client: SsodClient, role: str) -> ListedRole:
     roles = client.get(api_path("roles"), Roles).document.roles
     for current in roles:
         if current.role == role:
@@ -85,8 +87,13 @@ def _get_role(client: SsodClient, role: str) -> Role:
     raise UsageError(f"there is no role {role}", next_step=f"name one of {', '.join(each.role for each in roles)}")
 
 
-def _put_role_members(client: SsodClient, role: str, members: list[str], *, dry_run: bool, as_json: bool) -> None:
-    path, body = api_path("roles", role), {"members": members}
+def _put_role_members(
+    client: SsodClient, role: str, members: list[str], keep_lost: list[str], *, dry_run: bool, as_json: bool
+) -> None:
+    path, body = (
+        api_path("roles", role),
+        {"members": members, **({"keep_lost": keep_lost} if keep_lost else {})},
+    )  # an older ssod refuses it
     response = client.send_change(
         "PUT", path, body, RoleWritten, ChangeStep(f"the members of {role} were changed", LIST_ROLES_COMMAND), dry_run=dry_run
     )
