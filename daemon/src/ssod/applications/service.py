@@ -48,7 +48,8 @@ class ApplicationService(ServiceBase):
         """Callers edit this and store it. So after a restore, it has the rights that `put` would otherwise withdraw."""
         application = await self._get_stored(name)
         with suppress(RowNotTrusted):  # a lost namesake is another application
-            application = await self._executor(self._repository.find_newest, name) or application
+            newest = await self._executor(self._repository.find_newest, name)
+            application = newest or application
         self._authorizer.authorize(call, "read application", application, audit="never")
         return add_lost_rights(application, self._node.rights.decisions)
 
