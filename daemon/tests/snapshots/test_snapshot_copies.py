@@ -19,7 +19,7 @@ from ssod.core.snapshot_loss import Checkpoint, Loss
 from ssod.core.snapshots import Retention, SnapshotName
 from ssod.errors import InvalidValue, SnapshotFailed
 from ssod.snapshots.copier import Copier
-from ssod.snapshots.directory import MAX_RESERVED_BYTES, Directory, OwnDirectory
+from ssod.snapshots.directory import MAX_RESERVED_BYTES, Directory, OwnDirectory, require_mounted
 from ssod.snapshots.fetch import fetch_snapshot
 from ssod.snapshots.jobs import Check, Copied, Copy, Fetch, Made, Storage
 from ssod.snapshots.places import MAX_DELETIONS, save_copy
@@ -265,3 +265,13 @@ def test_fetch_offers_only_an_earlier_snapshot_of_the_same_environment(place: Pa
     assert refused.value.next_step == f"use the one before it: {place / str(OLD.name)}"
     with pytest.raises(InvalidValue, match="has no snapshot of environment eeeeeeee"):
         fetch_snapshot(Fetch(str(place), str(tmp_path / "got"), None, "eeeeeeee"))
+
+
+def test_directory_is_refused_while_its_file_system_is_not_mounted(tmp_path: Path) -> None:
+    (fstab := tmp_path / "fstab").write_text(
+        f"# nas:/ {tmp_path} nfs\nproc /proc proc\nnas:/ {tmp_path}/my\\040nas nfs\n/swap none swap\n"
+    )
+    require_mounted(tmp_path / "other", fstab)
+    require_mounted(Path("/proc/snapshots"), fstab)
+    with pytest.raises(OSError, match="my nas is not mounted"):
+        require_mounted(tmp_path / "my nas" / "snapshots", fstab)

@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import secrets
 import shutil
 from collections.abc import Collection, Iterator
@@ -18,6 +19,22 @@ from ssod.system.disk import sync_name, sync_path
 # No snapshot is written that would leave less free space than this share of the disk, or than MAX_RESERVED_BYTES.
 RESERVED_SHARE = 0.1
 MAX_RESERVED_BYTES = 1 << 30
+
+
+def require_mounted(path: Path, fstab: Path = Path("/etc/fstab")) -> None:
+    """Raises OSError if the file system for `path` is not mounted. Snapshots would then stay on the host's own disk."""
+    mounted, real = _read_mount_points(Path("/proc/self/mounts")) | {Path("/")}, path.resolve()
+    points = mounted | _read_mount_points(fstab)
+    if (point := next(each for each in (real, *real.parents) if each in points)) not in mounted:
+        raise OSError(errno.ENODEV, f"{point} is not mounted")
+
+
+def _read_mount_points(table: Path) -> set[Path]:
+    rows: list[list[bytes]] = []
+    with suppress(FileNotFoundError, PermissionError):
+        rows = [line.split() for line in table.read_bytes().splitlines()]
+    points = (row[1] for row in rows if len(row) > 1 and not row[0].startswith(b"#"))
+    return {Path(os.fsdecode(re.sub(rb"\\([0-3][0-7]{2})", lambda match: bytes([int(match[1], 8)]), each))) for each in points}
 
 
 class Directory:

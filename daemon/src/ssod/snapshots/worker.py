@@ -6,7 +6,7 @@ from pathlib import Path
 from ssod.core.snapshots import parse_snapshot_name
 from ssod.errors import SnapshotFailed
 from ssod.snapshots import jobs
-from ssod.snapshots.directory import Directory, OwnDirectory
+from ssod.snapshots.directory import Directory, OwnDirectory, require_mounted
 from ssod.snapshots.fetch import fetch_snapshot
 from ssod.snapshots.find import find_in_sources
 from ssod.snapshots.key import create_key
@@ -22,7 +22,10 @@ NICENESS = 10
 def _open_place(storage: jobs.Storage) -> Place:
     if storage.kind == "rclone":
         return RclonePlace(storage.path, storage.rclone_config)
-    return (OwnDirectory if storage.kind == "server" else Directory)(Path(storage.path))
+    if storage.kind == "server":
+        return OwnDirectory(Path(storage.path))
+    require_mounted(Path(storage.path))
+    return Directory(Path(storage.path))
 
 
 def _copy(snapshot: jobs.Made, target: jobs.Storage | jobs.Standby) -> jobs.Copied:
