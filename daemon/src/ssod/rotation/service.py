@@ -206,7 +206,7 @@ class RotationService(ServiceBase):
             failed = [*self._next_key_problems(next_key, keyring), *self._server_readiness_problems(next_key.key_id.hex(), replies)]
             if failed:
                 raise RotationRefused(
-                    f"the next secret {next_key.key_id.hex()} does not become current yet, and nothing was changed: {failed[0]}",
+                    f"the next secret {next_key.key_id.hex()} does not become current yet: {failed[0]}",
                     next_step="fix every condition and run it again; to continue without a server, add --without SERVER to ssoctl, "
                     "or run rotate_secret.yml -e sso_rotate_without=SERVER",
                     conditions=failed,
