@@ -33,3 +33,22 @@ def test_site_renews_the_certificate_and_restarts_the_master_last(env: Environme
     assert restarted[-1] == master
     assert (env.server(master)["mastership"], env.server(master)["epoch"]) == ("active", epoch)
     assert env.server(cluster.others(master)[0])["unfit"] == []
+
+
+def test_site_only_warns_of_a_member_on_standby(env: Environment, cluster: Cluster) -> None:
+    master, standby = cluster.master_and_standby()
+    env.ssh(master, f"crm_standby --node {standby} --update on && crm_resource --wait")
+    try:
+        assert f"{standby} is on standby" in env.run_playbook("site").text
+    finally:
+        env.ssh(master, f"crm_standby --node {standby} --delete")
+    cluster.wait_until_healthy()
+
+
+def test_second_promotion_removes_the_preference_of_an_interrupted_one(env: Environment, cluster: Cluster) -> None:
+    master, standby = cluster.master_and_standby()
+    env.ssh(master, f"crm_resource --move --resource sso-master-clone --promoted --node {standby} --lifetime PT10M && crm_resource --wait")
+    assert "sso-master-clone is tied to one member" in env.run_playbook("status", check=False).text
+    env.run_playbook("promote_master", "-e", f"sso_new_master={standby}")
+    assert "cli-prefer" not in env.ssh(master, "cibadmin --query --scope constraints")
+    cluster.wait_until_healthy()

@@ -11,6 +11,7 @@ The role cluster_master also installs this file as a program, which prints the r
 
 from __future__ import annotations
 
+import datetime
 import json
 import os
 import re
@@ -34,6 +35,7 @@ class Obstacle(t.NamedTuple):
     stuck    the cluster cannot act
     paused   a person has told the cluster not to act
     ban      a person has told the cluster where not to run something
+    moving   a preference with a lifetime, which a move sets, has not ended yet
     unfit    `member` could not take over `resource`. Without a `resource`, it could take over nothing
     fragile  the cluster works, but would not survive the loss of the active member
     """
@@ -96,6 +98,13 @@ def find_voteless(quorum: str) -> list[str]:
 def find_promoted(status: ET.Element, clone: str) -> str:
     paths = (f"resources/clone[@id='{clone}']/resource[@role='{role}']/node" for role in ("Promoted", "Master"))
     return next((node.get("name", "") for path in paths for node in status.iterfind(path)), "")
+
+
+def _has_passed(time: str) -> bool:
+    try:
+        return datetime.datetime.strptime(time.replace(" ", ""), "%Y-%m-%d%H:%M:%S%z") < datetime.datetime.now(datetime.timezone.utc)
+    except ValueError:
+        return False
 
 
 def find_obstacles(readings: Readings) -> list[Obstacle]:
@@ -193,10 +202,14 @@ class _View:
         return 0 if size is None else int(size.get("value", 0))
 
     def preferences(self) -> t.Iterator[Obstacle]:
-        """`crm_resource --move` leaves these. One with a lifetime has a rule instead of a node, and ends by itself."""
+        """`crm_resource --move` leaves these. So does an interrupted playbook, but with a lifetime and a rule instead of a node."""
         for name in self.resources:
             for each in self.configuration.iterfind(f"constraints/rsc_location[@id='cli-prefer-{name}'][@node]"):
                 yield Obstacle("ban", f"{name} is tied to {each.get('node')}: run `crm_resource --clear --resource {name}`", resource=name)
+            for each in self.configuration.iterfind(f"constraints/rsc_location[@id='cli-prefer-{name}']/rule/date_expression[@end]"):
+                if not _has_passed(each.get("end", "")):
+                    text = f"{name} is tied to one member until {each.get('end')}: unless it is moving, run `crm_resource --clear --resource {name}`"
+                    yield Obstacle("moving", text, resource=name)
 
     def weaknesses(self, quorum: str, unfit: set[str]) -> t.Iterator[Obstacle]:
         active = find_promoted(self.status, MASTER_CLONE)

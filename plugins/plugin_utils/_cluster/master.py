@@ -102,6 +102,6 @@ def move_errors(*, obstacles: t.Sequence[t.Mapping[str, str]], node: str, gets_s
         if kind == "unfit":
             return member == node and not (gets_secret and resource == "sso-master-clone")
         is_other_on_standby = kind == "ban" and not resource and member != node
-        return bool(resource) if kind == "fragile" else not is_other_on_standby
+        return bool(resource) if kind == "fragile" else not (is_other_on_standby or kind == "moving")  # a move replaces that preference
 
     return [each["text"] for each in obstacles if counts(**each)]

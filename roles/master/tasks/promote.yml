@@ -57,6 +57,15 @@
     - name: Check that the other servers have the master secret
       ansible.builtin.import_tasks: promote/notify_servers.yml
 
+- name: Remove the preference that an interrupted run has left
+  holdfast.sso.cluster_configuration:
+    xml: "{{ lookup('ansible.builtin.template', 'preference.xml.j2') }}"
+    state: absent
+    wait: 0
+  delegate_to: "{{ _sso_candidate }}"
+  run_once: true
+  when: _sso_promotion.is_done and 'moving' in __sso_movable.member.obstacles | default([]) | map(attribute='kind')
+
 # An activation also repairs the database, unless a cluster has asked for it. So ask for one even if the server is the master already.
 - name: Write back what the database has lost in a rollback
   holdfast.sso.master_server:

@@ -15,7 +15,7 @@
   delegate_to: "{{ _sso_candidate or inventory_hostname }}"
   run_once: true
   register: __sso_movable
-  when: _sso_is_cluster and _sso_promotion.answers and not _sso_promotion.is_done and _sso_candidate in groups['sso_cluster'] | default([])
+  when: _sso_is_cluster and _sso_promotion.answers and _sso_candidate in groups['sso_cluster'] | default([])
 
 - name: Test the activation without carrying it out
   holdfast.sso.master_server:
@@ -44,7 +44,8 @@
       {{ _sso_candidate | holdfast.sso.promotion_errors(
            groups=groups, look=_sso_candidate_info, trial=__sso_dry_run, topology=sso_topology, database=sso_database_engine | default('postgresql'),
            moved=sso_cluster_database_resource, cluster=__sso_cluster.stdout | default(''), restore=_sso_restore_errors,
-           hostvars=hostvars, is_left_out=_sso_candidate not in ansible_play_hosts_all, obstacles=__sso_movable.member.obstacles | default([]),
+           hostvars=hostvars, is_left_out=_sso_candidate not in ansible_play_hosts_all,
+           obstacles=[] if _sso_promotion.is_done else __sso_movable.member.obstacles | default([]),
            expected_epoch=sso_expected_epoch | int if sso_expected_epoch is defined and sso_expected_epoch is not none else none) }}
   vars:
     _sso_restore_errors: >-

@@ -14,6 +14,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.master impor
 
 STOPPED_ADDRESS = '<resource id="sso-master-address" role="Stopped"/>'
 # The node `other` belongs to people who manage the cluster, and is no member.
+TIMED_PREFERENCE = '<constraints><rsc_location id="cli-prefer-sso-master-clone"><rule><date_expression end="{}"/></rule></rsc_location>'
 HEALTHY = """<status>
 <summary><current_dc with_quorum="true"/><cluster_options symmetric-cluster="true"/></summary>
 <nodes>
@@ -66,6 +67,8 @@ Flags: Quorate Qdevice
         ('"Unpromoted" active="true"', '"Stopped" active="false"', "unfit unfit fragile", "bc"),
         ("<bans>", '<bans><ban id="cli-ban" resource="sso-master" node="b" weight="-1000000"/>', "ban", "bc"),
         ("<constraints>", '<constraints><rsc_location id="cli-prefer-sso-master-clone" node="a"/>', "ban", "bc"),
+        ("<constraints>", TIMED_PREFERENCE.format("2999-01-01 00:00:00Z"), "moving", ""),
+        ("<constraints>", TIMED_PREFERENCE.format("2020-01-01 00:00:00 +01:00"), "", ""),
     ],
 )
 def test_each_state_warns_and_refuses_what_it_prevents(old: str, new: str, kinds: str, refused: str) -> None:
