@@ -3,15 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
 from concurrently import run_concurrently
+from databases import create_schema
+from db_connect import connect_with_long_timeouts
+from postgres import Postgres
+from sqlalchemy import select, update
+from waiting import wait_for
 
+from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.records import ServerReport
 from ssod.db.servers import ServerRepository
+from ssod.db.signing.rows import NewSignature, store_signatures
+from ssod.db.signing.tables import SERVERS
 from ssod.errors import ServerNotFound
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -62,3 +71,22 @@ def test_server_enrolled_many_times_at_once_is_stored_once(open_database: Callab
     )
     assert {getattr(each, "problem", "enrolled") for each in outcomes} <= {"enrolled", "version-conflict"}
     assert [server.name for server in ServerRepository(open_database()).all()] == ["s1"]
+
+
+def test_server_gets_its_signature_while_it_writes_a_report(postgres: Postgres) -> None:
+    create_schema(url := postgres.url())
+    database = Database(connect_with_long_timeouts(url))
+    ServerRepository(database).enrol("s1", "10.0.0.1:7443", False, NOW)
+
+    def sign() -> None:
+        with database.transaction() as connection:
+            store_signatures(connection, SERVERS, [NewSignature({"name": "s1", "signature": None}, b"new")])
+
+    with ThreadPoolExecutor(1) as pool, database.transaction() as report:
+        report.execute(update(t.server).values(last_seen=NOW))
+        signing = pool.submit(sign)
+        wait_for(lambda: postgres.value("SELECT count(*) FROM pg_locks WHERE NOT granted"), "the signature waits for the report")
+        report.commit()
+    signing.result()
+    assert database.fetch_all(select(t.server.c.signature)) == [(b"new",)]
+    database.dispose()

@@ -54,6 +54,7 @@ def bulk_update_sql(table: str, arrays: Mapping[str, str], condition: str, chang
 
     Outdated statistics can show a large table as empty. PostgreSQL would then compare all its rows with all of `n`. So LATERAL
     searches for each in the index, and the subqueries and the LIMIT make the planner expect only one.
+    A row that another transaction changes meanwhile is left out, so the caller must count the rows.
     """
     rows = f"unnest({', '.join(f'(SELECT {each})' for each in arrays.values())}) AS n({', '.join(arrays)})"
     find = f"SELECT r.ctid FROM {table} AS r WHERE {condition} OFFSET 0{' FOR UPDATE SKIP LOCKED' if skips_locked else ''}"  # noqa: S608

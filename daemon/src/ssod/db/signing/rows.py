@@ -61,8 +61,9 @@ def store_signatures(connection: Connection, table: SignedTable, signatures: Seq
     names = [*table.key_columns, "signature"]
     rows = [(*(row[name] for name in names), signature) for row, signature in signatures]
     if connection.dialect.name == "postgresql" and table is not SSO_SWITCH:
-        connection.exec_driver_sql(_bulk_update_sql(table), tuple(map(list, zip(*rows, strict=True))))
-        return
+        updated = connection.exec_driver_sql(_bulk_update_sql(table), tuple(map(list, zip(*rows, strict=True))))
+        if updated.rowcount == len(rows):  # it misses a row in which another transaction is changing any column
+            return
     columns, labels = table.table.c, [f"given_{name}" for name in (*names, "new")]
     same_key = [columns[name] == bindparam(f"given_{name}") for name in table.key_columns]
     statement = update(table.table).where(*same_key, columns.signature.is_not_distinct_from(bindparam("given_signature")))
