@@ -177,3 +177,10 @@ def test_report_of_a_standby_is_kept_until_it_is_removed(m1: Server) -> None:
     servers.remove("m2", NOW)
     m1.takeovers.put_standby_report("m3", 1, 10.0, [])
     assert [each.server for each in m1.takeovers.read_reports()] == ["m3"]
+
+
+def test_report_of_an_unfit_master_counts_after_the_clock_has_gone_back(m1: Server) -> None:
+    with m1.database.transaction() as connection:
+        connection.execute(update(t.environment).values(epoch_since=datetime(2999, 1, 1, tzinfo=UTC)))
+    m1.takeovers.put_standby_report("m1", 0, 10.0, ["its certificate has expired"])
+    assert m1.takeovers.read_state().master_problems == ("its certificate has expired",)

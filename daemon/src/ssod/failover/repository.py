@@ -62,7 +62,8 @@ def _read_master_problems(connection: Connection, environment: Environment, now:
     row = connection.execute(select(t.takeover_standby).filter_by(server=environment.master)).one_or_none()
     if row is None or row.after is None or environment.epoch_since is None:
         return ()
-    return tuple(row.unfit) if row.at > max(environment.epoch_since.timestamp(), now - REPORT_STALE_AFTER_SECONDS) else ()
+    began = environment.epoch_since.timestamp()  # it is in the future if the clock has gone back
+    return tuple(row.unfit) if row.at > max(began if began <= now else 0, now - REPORT_STALE_AFTER_SECONDS) else ()
 
 
 class TakeoverRepository(Repository):
