@@ -22,3 +22,5 @@ bugfixes:
   - snapshots - a directory no longer counts as saved while its file system from ``/etc/fstab`` is not mounted.
   - promote_master - a second run removes the preference that an interrupted one has left, and the status reports it. It kept the cluster from
     replacing an unfit master for ten minutes.
+  - snapshots - a file system that reports no size no longer counts as full.
+  - ssod - a master that cannot serve is replaced even if the database's clock has gone back since it became the master.

@@ -275,3 +275,9 @@ def test_directory_is_refused_while_its_file_system_is_not_mounted(tmp_path: Pat
     require_mounted(Path("/proc/snapshots"), fstab)
     with pytest.raises(OSError, match="my nas is not mounted"):
         require_mounted(tmp_path / "my nas" / "snapshots", fstab)
+
+
+def test_file_system_without_a_size_is_not_full(place: Path, disk: FakeDisk) -> None:
+    disk.total = 0
+    save(Directory(place), NEW)
+    assert names_in(place) == names_of(NEW)

@@ -5,6 +5,7 @@ import os
 import re
 import secrets
 import shutil
+import sys
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
@@ -84,6 +85,8 @@ class Directory:
 
     def _space(self) -> tuple[int, int]:
         usage = shutil.disk_usage(self.path)
+        if not usage.total:  # some file systems, such as those of FUSE, do not know their size
+            return sys.maxsize, 0
         return usage.free, min(int(usage.total * RESERVED_SHARE), MAX_RESERVED_BYTES)
 
 
