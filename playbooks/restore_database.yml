@@ -59,15 +59,15 @@
         tasks_from: restore/master
       when: not ansible_check_mode
 
-# site.yml refuses a cluster with a dead member.
+# site.yml refuses a cluster with a dead or missing member.
 - name: Give every server the address of the database, and set up new hosts
   ansible.builtin.import_playbook: site.yml
-  when: not ansible_check_mode and not _sso_restore.silent_members
+  when: not ansible_check_mode and not (_sso_restore.silent_members or _sso_restore.lacks_member)
   vars:
     _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
 
 # A database that is part of the cluster has kept its address.
-- name: Give the servers the address of the database, although a host of the cluster is down
+- name: Give the servers the address of the database, although the cluster lacks a host
   hosts: sso_servers
   become: true
   strategy: linear
@@ -79,7 +79,7 @@
         name: holdfast.sso.server
       vars:
         _sso_is_checked: true
-      when: not ansible_check_mode and _sso_restore.silent_members is truthy and sso_topology == 'cluster'
+      when: not ansible_check_mode and (_sso_restore.silent_members is truthy or _sso_restore.lacks_member) and sso_topology == 'cluster'
 
 - name: Test every server, and report
   hosts: sso_servers

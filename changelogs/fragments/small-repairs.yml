@@ -24,3 +24,4 @@ bugfixes:
     replacing an unfit master for ten minutes.
   - snapshots - a file system that reports no size no longer counts as full.
   - ssod - a master that cannot serve is replaced even if the database's clock has gone back since it became the master.
+  - restore_database - works between the removal of a member and the arrival of its successor.

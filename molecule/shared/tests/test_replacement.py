@@ -7,8 +7,9 @@ import time
 import pytest
 from support.cluster import Cluster
 from support.environment import Environment
-from support.members import assert_no_trace, assert_takes_over, assert_undisturbed, removal, replace_dead_master
+from support.members import assert_no_trace, assert_takes_over, assert_undisturbed, edit_inventory, removal, replace_dead_master
 from support.report import Report
+from support.snapshots import create_application, drop_tables, read, store
 from support.waiting import wait_for
 
 # Afterwards the cluster has other members.
@@ -28,11 +29,28 @@ def test_new_member_takes_over(cluster: Cluster) -> None:
     assert_takes_over(cluster, "c3")
 
 
-def test_active_member_is_retired_and_added_again(env: Environment, cluster: Cluster) -> None:
+def test_active_member_is_retired(env: Environment, cluster: Cluster) -> None:
     others = cluster.others("c3")
     with assert_undisturbed(cluster, [*others, "s1"]):
         env.run_playbook(*removal("c3"))
         assert_no_trace(cluster, "c3", others)
         assert "no other member could take over" in env.ssh(others[0], "ssoctl check-health", check=False)
+
+
+def test_database_is_restored_while_the_cluster_lacks_a_member(env: Environment, cluster: Cluster) -> None:
+    (last,) = cluster.others("c3")
+    edit_inventory(cluster, [last])
+    create_application(env, last)
+    store(env, last, "kept", "by the snapshot")
+    env.ssh(last, "ssoctl snapshot create")
+    drop_tables(env, last if cluster.runs_database else "db1")
+    assert "the cluster lacks a member" in env.run_playbook("restore_database").text
+    assert read(env, "s1", "kept") == "by the snapshot"
+
+
+def test_retired_member_is_added_again(env: Environment, cluster: Cluster) -> None:
+    others = cluster.members
+    edit_inventory(cluster, [*others, "c3"])
+    with assert_undisturbed(cluster, [*others, "s1"]):
         env.run_playbook("site")
     cluster.wait_until_healthy()

@@ -114,7 +114,7 @@ def _topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
             f"sso_topology is {topology}, and {_names_with_is_or_are(named)} in group sso_master or sso_standbys: in a cluster every member of sso_cluster can "
             "be master; empty both groups"
         )
-    if len(members) < 2:
+    if len(members) < (1 if env.restores_database else 2):
         yield f"sso_topology is {topology}, and group sso_cluster has {len(members)} hosts: name two members and a quorum device, or three"
     if topology != "database_cluster" or env.engine == "external":
         return

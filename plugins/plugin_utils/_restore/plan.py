@@ -74,6 +74,12 @@ class Restore:
         return [name for name in self.hosts("sso_cluster", "sso_quorum_device") if "host" not in self.states.get(name, {})]
 
     @property
+    def lacks_member(self) -> bool:
+        """Whether a member was removed, and has no successor yet. The members and the quorum device then have an even number."""
+        members, is_ours = self.hosts("sso_cluster"), self.topology == "cluster" or self.engine != "external"
+        return len(members) == 1 or (bool(members) and is_ours and len(self.hosts("sso_cluster", "sso_quorum_device")) % 2 == 0)
+
+    @property
     def request(self) -> dict[str, t.Any]:
         return {"snapshot": self.snapshot, "dump": self.dump, "replace": self.replace}
 
@@ -103,6 +109,7 @@ def plan_restore(restore: Restore) -> dict[str, t.Any]:
     environments      the `key_ids` that each environment of the ledgers requires, and the `min_epoch` of its restored database
     sets_up_database  whether PostgreSQL must be set up
     silent_members    the hosts of a cluster that do not answer
+    lacks_member      whether the cluster has too few members for site.yml
     """
     if errors := [*_argument_errors(restore), *_host_errors(restore)] or list(_database_errors(restore)):
         return {"errors": errors}
@@ -123,6 +130,7 @@ def plan_restore(restore: Restore) -> dict[str, t.Any]:
         "environments": _describe_environments(ledgers.values(), restore.database.get("epoch", 0)),
         "sets_up_database": restore.engine == "postgresql" and not is_cluster_filled,
         "silent_members": restore.silent_members,
+        "lacks_member": restore.lacks_member,
         "saved_places": [place for state in restore.servers.values() for place in (state.get("snapshots") or {}).get("places", ()) if place["snapshot"]],
     }
 
@@ -186,6 +194,8 @@ def _database_errors(restore: Restore) -> t.Iterator[str]:
         yield f"no server reaches the database at sso_database_url: {database['error']}. Ask its owners for an empty database or schema"
     if "error" in database and restore.topology == "database_cluster" and restore.silent_members:
         yield f"the SSO database must be set up, which needs all members of the cluster: bring {', '.join(restore.silent_members)} back first"
+    elif "error" in database and restore.topology == "database_cluster" and restore.lacks_member:
+        yield "the SSO database must be set up, which needs all members of the cluster: name a successor for the removed one in the inventory"
 
 
 def join_ledgers(slurped: t.Sequence[Fields]) -> str:

@@ -123,3 +123,9 @@ def test_newer_rows_are_restored_unless_the_user_names_an_older_state(arguments:
 def test_run_that_completes_the_restore_of_a_named_snapshot_keeps_the_newer_rows_too() -> None:
     note = NOTE | {"request": {"snapshot": "a.snapshot", "dump": "", "replace": False}}
     assert plan({"m1": server("keyring", database=RESTORED, note=note)})["newer_rows"] == "keep"
+
+
+@pytest.mark.parametrize(("members", "devices", "lacks_member"), [("a", "q", True), ("a", "", True), ("ab", "", True), ("ab", "q", False), ("", "", False)])
+def test_cluster_lacks_a_member_after_a_removal(members: str, devices: str, lacks_member: bool) -> None:
+    groups = {"sso_cluster": list(members), "sso_quorum_device": list(devices)}
+    assert Restore({}, groups=groups, now=0.0, topology="cluster").lacks_member == lacks_member
