@@ -16,3 +16,11 @@ def test_few_writes_do_not_keep_the_connections_of_an_earlier_burst() -> None:
         kept.append(pool.checkedin())
     pool.dispose()
     assert kept == [WRITING_CONNECTIONS, 3, IDLE_CONNECTIONS]
+
+
+def test_connection_that_returns_to_a_replaced_pool_is_closed() -> None:
+    pool = ConnectionPool(lambda: sqlite3.connect(":memory:"), pool_size=WRITING_CONNECTIONS, use_lifo=True)
+    connection = pool.connect()
+    pool.dispose()
+    connection.close()
+    assert pool.checkedin() == 0

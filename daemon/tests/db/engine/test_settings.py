@@ -144,6 +144,16 @@ def test_error_says_what_an_administrator_of_the_database_must_do(postgres: Post
     database.dispose()
 
 
+@pytest.mark.parametrize(("configured", "used"), [("off", "local"), ("remote_apply", "remote_apply")])
+def test_commit_always_waits_for_the_disk(postgres: Postgres, configured: str, used: str) -> None:
+    url = postgres.url()
+    postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET synchronous_commit = {configured}")
+    engine = create_database_engine(url)
+    with engine.connect() as connection:
+        assert connection.execute(text("SHOW synchronous_commit")).scalar_one() == used
+    engine.dispose()
+
+
 def test_idle_connection_has_no_time_limit(postgres: Postgres) -> None:
     """The connection that receives the changes may wait long for the next one."""
     url = postgres.url()

@@ -46,13 +46,15 @@ _CONNECT_ARGS: dict[str, Any] = {
 # Runs at the beginning of each session, because administrators may have set other options for the role or the database. It removes
 # the time limit for idle sessions, because one session only listens for notifications. It removes the time limit for transactions
 # (PostgreSQL 17), because a snapshot or a migration is one transaction. It also selects UTC and the format of times that the driver
-# can read. Without warnings, a commit whose wait for a replica was cancelled would look like any other.
+# can read. Without warnings, a commit whose wait for a replica was cancelled would look like any other. Without a synchronous
+# commit, a crash of PostgreSQL would lose confirmed writes; `local` does not begin to wait for a replica that may be absent.
 #
 # The option `holdfast.session` marks the session as used. If a new connection already has this mark, it comes from a connection
 # pooler that shares sessions between its clients (db/engine/pooler.py).
 _SESSION_SETUP_SQL = """
 SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN set_config('idle_session_timeout', '0', false) END,
   CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL THEN set_config('transaction_timeout', '0', false) END,
+  CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', false) END,
   set_config('TimeZone', 'UTC', false), set_config('DateStyle', 'ISO', false), set_config('client_min_messages', 'warning', false),
   coalesce(current_setting('holdfast.session', true), '') <> '', set_config('holdfast.session', 'used', false),
   pg_backend_pid(), pg_postmaster_start_time()::text

@@ -18,6 +18,11 @@ class ConnectionPool(QueuePool):
 
     _writes_until = float("-inf")
     _most_in_use = 0
+    _is_disposed = False
+
+    def dispose(self) -> None:
+        self._is_disposed = True
+        super().dispose()
 
     def note_write(self) -> None:
         self._writes_until = time.monotonic() + WRITING_SECONDS
@@ -45,5 +50,7 @@ class ConnectionPool(QueuePool):
     def _do_return_conn(self, record: ConnectionPoolEntry) -> None:
         self._most_in_use = max(self._most_in_use, self.checkedout())
         super()._do_return_conn(record)
-        if not self._is_writing:
+        if self._is_disposed:  # nobody takes a connection from this pool any more
+            self._close_all_but(0)
+        elif not self._is_writing:
             self._close_all_but(IDLE_CONNECTIONS)
