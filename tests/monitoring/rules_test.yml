@@ -143,12 +143,17 @@ tests:
       - {series: 'ssod_secrets_missing{environment="database",server="s1"}', values: "0x5"}
       - {series: 'ssod_database_losses{environment="disk",server="m1"}', values: "0x5"}
       - {series: 'ssod_secrets_missing{environment="disk",server="m1"}', values: "1x5"}
+      - {series: 'ssod_local_copy_newer_rows{environment="values",server="m1"}', values: "1x5"}
+      - {series: 'ssod_local_copy_newer_rows{environment="well",server="m1"}', values: "0x5"}
       - {series: 'ssod_database_losses{environment="well",server="m1"}', values: "0x5"}
       - {series: 'ssod_secrets_missing{environment="well",server="m1"}', values: "0x5"}
     promql_expr_test:
       - expr: count by (environment) (ALERTS{alertname="SsoRolledBack", alertstate="firing"})
         eval_time: 3m
-        exp_samples: [{labels: '{environment="database"}', value: 1}, {labels: '{environment="disk"}', value: 1}]
+        exp_samples:
+          - {labels: '{environment="database"}', value: 1}
+          - {labels: '{environment="disk"}', value: 1}
+          - {labels: '{environment="values"}', value: 1}
 
   - name: an overdue place is reported once, although all servers report it
     interval: 3s
