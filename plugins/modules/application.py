@@ -391,20 +391,27 @@ def changes_some_users(params: t.Mapping[str, t.Any]) -> bool:
 
 
 def require_sound_user_options(before: Fields, params: t.Mapping[str, t.Any]) -> None:
-    added, has_definition = params["add_users"] or [], any(params[name] is not None for name in ("fields", "enabled", "type"))
+    added = params["add_users"] or []
     if added != exclude_principals(added, params["remove_users"] or ()):
         raise SsodError("invalid-value", "a principal is in add_users and in remove_users", "remove it from one of them")
     if params["state"] == "absent" and changes_some_users(params):
         raise SsodError("invalid-value", "state: absent would delete the whole application", "to remove only some users, leave it out")
     if wrong := [each for each in exclude_principals(params["remove_users"] or (), before.get("users", ())) if not PRINCIPAL.fullmatch(each)]:
         raise SsodError("invalid-value", f"remove_users would remove nobody for {', '.join(wrong)}", "write each as KIND:NAME. A * is no pattern")
-    if before["state"] == "absent" and changes_some_users(params) and not has_definition:
-        raise SsodError("application-not-found", f"there is no application {before['name']}", "check the name, or give its fields to create it")
+
+
+def require_application_for_users(module: SsoModule, before: Fields) -> None:
+    has_definition = any(module.params[name] is not None for name in ("fields", "enabled", "type"))
+    if before["state"] == "absent" and changes_some_users(module.params) and not has_definition:
+        if not module.check_mode:
+            raise SsodError("application-not-found", f"there is no application {before['name']}", "check the name, or give its fields to create it")
+        module.warn(f"the application {before['name']} is absent: check mode expects an earlier task to create it")
 
 
 def change_application(module: SsoModule) -> None:
     before = find_application(module.api, module.params["name"])
     require_sound_user_options(before, module.params)
+    require_application_for_users(module, before)
     change = ApplicationChange(module.api, before, module.params)
     plan = change.plan()
     after = module.apply_plan(plan, change.apply)

@@ -186,6 +186,7 @@ def test_added_and_removed_users_leave_the_others(rig: Rig, ssod: FakeSsod) -> N
 
 def test_users_are_not_added_to_a_misspelt_application(rig: Rig) -> None:
     assert "there is no application payrol" in rig.run("application", name="payrol", add_users=["certificate:web1"])["msg"]
+    assert "expects an earlier task" in str(rig.run("application", check=True, name="payrol", add_users=["certificate:web1"])["warnings"])
 
 
 @pytest.mark.usefixtures("payroll")
