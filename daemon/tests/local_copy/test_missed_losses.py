@@ -13,6 +13,7 @@ from simulation import ADMIN
 from timeline import Snapshot
 
 from ssod.applications.plan import ApplicationSpec
+from ssod.core.newest import MAX_NAMED_RIGHTS
 from ssod.db.records import UnitCredential
 from ssod.errors import RollbackRefused, RowNotTrusted, VersionNotFound, WouldLoseData
 from ssod.local_copy.status import describe_local_copy
@@ -284,5 +285,26 @@ def test_older_mapping_makes_no_reader_go_back_while_a_standby_is_silent(on_site
         await site.catch_up()
         assert await password(m2) == "new"
         assert await m1.credentials.look_up_own(USER, "people")
+
+    on_site(scenario)
+
+
+def test_server_that_was_off_refuses_to_edit_an_application_whose_lost_rights_have_no_name(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1 = site["m1"]
+        await define(m1, "many")
+        snapshot = await dump(site)
+        site.stop("s1")
+        await define(m1, "many", users=tuple(f"user:u{number}" for number in range(MAX_NAMED_RIGHTS)))
+        await define(m1, "store", users=("user:ann", "user:bob"))
+        await m1.roles.replace_members(ADMIN, "sso_auditor", ["user:aud"], dry_run=False)
+        await put_back(site, snapshot, "s1")
+        with pytest.raises(RowNotTrusted):
+            await define(site["s1"], "store")
+        assert (await site["s1"].roles.replace_members(ADMIN, "sso_auditor", [], dry_run=False)).changes.removed == ["user:aud"]
+        await define(m1, "store")
+        await repair(site, "restore")
+        await define(site["s1"], "store")
+        assert await password(m1, "db", BOB) == "Forbidden"
 
     on_site(scenario)

@@ -46,6 +46,12 @@ def require_own_name(name: str, identity: int | None, newer: RowState | None) ->
         raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
 
 
+def require_known_rights(signer: RowSigner, name: str, newer: RowState | None) -> None:
+    """Raises RowNotTrusted if a change could miss or undo lost rights, because neither this server nor the ledger has them."""
+    if newer is None and not signer.is_copying and signer.decisions.has_unnamed_lost_rights(name):
+        raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
+
+
 def _void_lost_values(signer: RowSigner, application: str, fields: Iterable[str]) -> None:
     """A local copy may have lost values of these fields. A later field with the same name must not get them."""
     if not signer.is_copying and (keys := [removed_field_key(application, each) for each in fields]):
@@ -143,6 +149,7 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
     newer = recall_definitions(connection, {name: rows[name]._mapping for name in names})
     for each in applications:
         require_own_name(each.name, each.created_at, newer.get(each.name))
+        require_known_rights(connection.signer, each.name, newer.get(each.name))
         remove_lost_fields(connection.signer, each, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
         change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))

@@ -23,6 +23,7 @@ from ssod.applications.definition_writer import (
     recall_definitions,
     record_replacement,
     remove_lost_fields,
+    require_known_rights,
     require_own_name,
 )
 from ssod.core.history import UNKNOWN_AUTHOR, Author
@@ -148,12 +149,13 @@ class ApplicationRepository(Repository):
 
     def find_newest(self, name: str) -> Application | None:
         """What a change of this application replaces: the one that readers get, with the number of the stored version. Raises
-        RowNotTrusted if the database has lost another application with this name.
+        RowNotTrusted if the database has lost another application with this name, or rights that this server does not know.
         """
         with self._database.read_only_connection() as connection:
             row = _read_application_row(connection, name)
             stored = None if row is None else application_from_row(connection, row)
             newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
+            require_known_rights(connection.signer, name, newer)
             if stored is None or stored.identity is not None:
                 require_own_name(name, stored and stored.identity, newer)
             if stored is None or newer is None or not connection.signer.is_served(newer):

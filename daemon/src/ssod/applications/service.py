@@ -47,7 +47,7 @@ class ApplicationService(ServiceBase):
     async def get(self, call: Call, name: str) -> Application:
         """Callers edit this and store it. So after a restore, it has the rights that `put` would otherwise withdraw."""
         application = await self._get_stored(name)
-        with suppress(RowNotTrusted):  # a lost namesake is another application
+        with suppress(RowNotTrusted):  # then `put` is refused
             newest = await self._executor(self._repository.find_newest, name)
             application = newest or application
         self._authorizer.authorize(call, "read application", application, audit="never")

@@ -22,7 +22,8 @@ MAPPINGS_GENERATION_KEY = "decided/mapping"
 # The ledger names this many lost configurations. A further one stands for all configurations of its application.
 MAX_NAMED_LOSSES = 200
 _LOST_RIGHT_PREFIX = "lost right/"
-# The ledger never shrinks, so it names only this many rights of one restore.
+_UNNAMED_PREFIX = "lost rights of/"
+# The ledger never shrinks, so it names only this many rights of one restore. For a further one, it names the application.
 MAX_NAMED_RIGHTS = 1000
 
 HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
@@ -102,6 +103,11 @@ class Found(NamedTuple):
     owner: int | None = None
 
 
+class LostRight(NamedTuple):
+    rank: int
+    application: str | None
+
+
 class Decisions(NamedTuple):
     """What people have decided, from the ledger. The `generation` rises with each decision about a restore. `discarded_before` is
     the generation of the last one that has discarded the lost rows.
@@ -154,11 +160,18 @@ class Decisions(NamedTuple):
         prefix = removed_field_key(application, "")
         return {each.removeprefix(prefix) for each in self.list_lost_rights() if each.startswith(prefix)}
 
-    def describe_lost_rights(self, ranks: Mapping[str, int]) -> dict[str, Withdrawal]:
+    def has_unnamed_lost_rights(self, application: str) -> bool:
+        return bool(self._rank_of_loss(_UNNAMED_PREFIX + application))
+
+    def describe_lost_rights(self, rights: Mapping[str, LostRight]) -> dict[str, Withdrawal]:
         """What the ledger must say, so that a server without these rows can withdraw their rights too."""
-        named = self.list_lost_rights()
-        new = sorted(ranks.keys() - named.keys())[: max(0, MAX_NAMED_RIGHTS - len(named))]
-        return {_LOST_RIGHT_PREFIX + right: Withdrawal(ranks[right], True) for right in (*new, *ranks.keys() & named.keys())}
+        named, losses = set(self.list_lost_rights()), dict[str, Withdrawal]()
+        for right, (rank, application) in sorted(rights.items()):
+            if len(named) < MAX_NAMED_RIGHTS:
+                named.add(right)
+            key = _LOST_RIGHT_PREFIX + right if right in named or application is None else _UNNAMED_PREFIX + application
+            losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(rank, True))
+        return losses
 
     def find_removed_fields(self, application: str, state: RowState) -> frozenset[str]:
         """Those that somebody has removed since the database had this lost state. A field with the same name is another one."""

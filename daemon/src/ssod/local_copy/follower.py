@@ -9,7 +9,7 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, Known, RowState, find_newer, parse_destruction_key, removed_field_key
+from ssod.core.newest import Decisions, Known, LostRight, RowState, find_newer, parse_destruction_key, removed_field_key
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.db.changes import Change
@@ -272,12 +272,13 @@ class CopyFollower(ServiceBase):
 
     def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
         """Another server lacks these rows if it was off, or is a plain server. So the ledger names them."""
-        ranks, rights = dict[RowId, int](), dict[str, int]()
+        ranks, rights = dict[RowId, int](), dict[str, LostRight]()
         for row, entry in entries.items():
             newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
             if newer is not None and newer.row is not None and newer.is_lost:
                 ranks |= {row: newer.rank} if table is tables.CONFIGS else {}
-                rights |= dict.fromkeys(_find_lost_rights(table, newer, entry.known.mirror, decisions), newer.rank)
+                lost = LostRight(newer.rank, newer.row.columns.get("name" if table is tables.APPLICATIONS else "application"))
+                rights |= dict.fromkeys(_find_lost_rights(table, newer, entry.known.mirror, decisions), lost)
         if ranks or rights:
             losses = decisions.describe_losses(ranks) | decisions.describe_lost_rights(rights)
             self._node.rights.withdraw(self._node.environment_id, losses)

@@ -89,7 +89,8 @@ class UnitCredentialRepository(Repository):
         """Whoever hears that a grant does not exist would not withdraw it. Raises RowNotTrusted."""
         with self._database.read_only_connection() as connection:
             is_named = bool(_withdraw_lost_sources(connection, application, unit, credential, dry_run=True))
-            if is_named or _find_lost(connection, application, unit, credential) is not None:
+            may_be_lost = is_named or connection.signer.decisions.has_unnamed_lost_rights(application)
+            if may_be_lost or _find_lost(connection, application, unit, credential) is not None:
                 raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
 
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
@@ -141,6 +142,8 @@ class UnitCredentialRepository(Repository):
                 if (lost := _find_lost(connection, application, unit, credential)) is None or lost.row is None:
                     if named := _withdraw_lost_sources(connection, application, unit, credential, dry_run=dry_run):
                         return named[0]
+                    if connection.signer.decisions.has_unnamed_lost_rights(application):
+                        raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
                     raise _grant_not_found_error(unit, credential)
                 connection.signer.withdraw([] if dry_run else [row_right(UNIT_GRANTS.row_id(lost.row.columns))], lost.stamp)
                 return grant_from_row(lost.row.columns)
