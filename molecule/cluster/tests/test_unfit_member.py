@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+from contextlib import closing
 
 import pytest
 from support.cluster import Cluster
 from support.environment import Environment
 from support.faults import reissue_certificate
+from support.interrupts import kill_until_it_finishes
 from support.waiting import wait_for
 
 pytestmark = pytest.mark.incremental
@@ -47,7 +49,9 @@ def test_site_only_warns_of_a_member_on_standby(env: Environment, cluster: Clust
 
 def test_second_promotion_removes_the_preference_of_an_interrupted_one(env: Environment, cluster: Cluster) -> None:
     master, standby = cluster.master_and_standby()
-    env.ssh(master, f"crm_resource --move --resource sso-master-clone --promoted --node {standby} --lifetime PT10M && crm_resource --wait")
+    with closing(kill_until_it_finishes(env, "promote_master", "-e", f"sso_new_master={standby}", after_every_change=True)) as kills:
+        next(kills)
+    assert cluster.master_and_standby()[0] == standby
     assert "sso-master-clone is tied to one member" in env.run_playbook("status", check=False).text
     env.run_playbook("promote_master", "-e", f"sso_new_master={standby}")
     assert "cli-prefer" not in env.ssh(master, "cibadmin --query --scope constraints")
