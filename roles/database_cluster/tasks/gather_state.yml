@@ -18,8 +18,3 @@
   changed_when: false
   # 105 means that the element does not exist. In check mode on a clean host, Pacemaker is not installed yet.
   failed_when: __sso_in_cib.rc | default(2) not in [0, 105] and not ansible_check_mode
-
-- name: Refuse a run that the running cluster cannot complete
-  holdfast.sso.refuse:
-    reasons: "{{ '_database.members.running_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars, port=sso_database_port | int) }}"
-  run_once: true

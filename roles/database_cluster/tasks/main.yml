@@ -11,6 +11,11 @@
 - name: Check the present state
   ansible.builtin.import_tasks: gather_state.yml
 
+- name: Refuse a run that the running cluster cannot complete
+  holdfast.sso.refuse:
+    reasons: "{{ '_database.members.running_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars, port=sso_database_port | int) }}"
+  run_once: true
+
 - name: Install PostgreSQL, PAF and our agent
   # If one member fails, stop on all members.
   any_errors_fatal: true
