@@ -10,7 +10,7 @@ from simulation import ADMIN, APP, NOBODY, Host, World
 from ssod.common.ports import Call
 from ssod.core.access import Caller, RoleGrants
 from ssod.errors import DatabaseUnavailable, Forbidden, InvalidValue, RoleNotFound, SsoDisabled, WouldLockOutCaller
-from ssod.schemas.access import MemberChanges, Role
+from ssod.schemas.access import ListedRole, MemberChanges
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -47,9 +47,9 @@ def test_role_list_shows_members_from_the_file_and_the_database(run: Run) -> Non
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
         assert await m1.roles.list_roles(ALICE) == [
-            Role(role="sso_administrator", members=["user:alice"], configured=["group:admins"]),
-            Role(role="sso_affiliate_administrator", members=[], configured=[]),
-            Role(role="sso_auditor", members=[], configured=[]),
+            ListedRole(role="sso_administrator", members=["user:alice"], configured=["group:admins"]),
+            ListedRole(role="sso_affiliate_administrator", members=[], configured=[]),
+            ListedRole(role="sso_auditor", members=[], configured=[]),
         ]
         with pytest.raises(Forbidden):
             await m1.roles.list_roles(NOBODY)

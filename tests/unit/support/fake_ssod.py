@@ -438,7 +438,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         return {"destroys": destroys}
 
     def list_roles(self, **_unused: t.Any) -> dict[str, t.Any]:
-        return {"roles": [self.role_document(name, members) for name, members in self.state["roles"].items()]}
+        return {"roles": [self.role_document(name, members) | {"lost": []} for name, members in self.state["roles"].items()]}
 
     @staticmethod
     def role_document(name: str, members: list[str]) -> dict[str, t.Any]:
