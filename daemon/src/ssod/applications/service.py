@@ -46,10 +46,10 @@ class ApplicationService(ServiceBase):
 
     async def get(self, call: Call, name: str) -> Application:
         """Callers edit this and store it. So after a restore, it has the rights that `put` would otherwise withdraw."""
-        application = await self._get_stored(name)
+        newest: Application | None = None
         with suppress(RowNotTrusted):  # then `put` is refused
             newest = await self._executor(self._repository.find_newest, name)
-            application = newest or application
+        application = newest or await self._get_stored(name)
         self._authorizer.authorize(call, "read application", application, audit="never")
         return add_lost_rights(application, self._node.rights.decisions)
 
