@@ -24,6 +24,7 @@ bugfixes:
     replacing an unfit master for ten minutes.
   - snapshots - a file system that reports no size no longer counts as full.
   - ssod - a master that cannot serve is replaced even if the database's clock has gone back since it became the master.
-  - restore_database - works between the removal of a member and the arrival of its successor.
+  - restore_database - works between the removal of a member and the arrival of its successor. It refuses an inventory that lacks
+    a member of the cluster, which it used to revoke if that member was off.
   - ssod - a crash of a PostgreSQL with ``synchronous_commit = off`` no longer loses confirmed writes.
   - monitoring - ``SsoRolledBack`` also fires if the database has lost only configurations or rights.

@@ -55,7 +55,7 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import failover
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import parse_nodes, parse_runtime
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import CONFIG, MARKER, parse_nodes, parse_runtime
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import parse_clusters
 
 SPEC: dict[str, t.Any] = {
@@ -63,8 +63,6 @@ SPEC: dict[str, t.Any] = {
     "addresses": {"type": "list", "elements": "str", "default": []},
     "probed": {"type": "list", "elements": "str", "default": []},
 }
-CONFIG = "/etc/corosync/corosync.conf"
-MARKER = "# A cluster of holdfast.sso."
 # PostgreSQL gives numbers from here on to the databases, tables and tablespaces that initdb has not made.
 FIRST_USER_OBJECT = 16384
 

@@ -105,7 +105,7 @@ RETURN = r"""
 host:
   description:
     - The host's C(platform), C(closed_ports), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
-      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(database) and C(restore_note).
+      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(database), C(restore_note) and C(cluster_members).
   returned: success
   type: dict
 server:
@@ -118,6 +118,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils import _environment_state, _host_state
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import corosync
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import probe_ports
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import find_clusters
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
@@ -168,6 +169,7 @@ def main() -> None:
         "ledger": ledger,
         "database": database,
         "restore_note": _environment_state.read_restore_note(),
+        "cluster_members": corosync.list_members(_host_state.read_file(corosync.CONFIG).decode(errors="replace")),
         "postgresql": [each._asdict() for each in clusters],
         "files": _host_state.describe_files(params["hashed"], params["listed"]),
         **_host_state.read_builds(params["root"]),

@@ -29,6 +29,14 @@ def test_new_member_takes_over(cluster: Cluster) -> None:
     assert_takes_over(cluster, "c3")
 
 
+def test_restore_refuses_an_inventory_that_lacks_a_member(env: Environment, cluster: Cluster) -> None:
+    others = cluster.others("c3")
+    edit_inventory(cluster, others)
+    refused = env.run_failing_playbook("restore_database", "-e", "sso_replace_database=true")
+    edit_inventory(cluster, [*others, "c3"])
+    assert "c3 is a member of the cluster, and group sso_cluster lacks it" in refused.text
+
+
 def test_active_member_is_retired(env: Environment, cluster: Cluster) -> None:
     others = cluster.others("c3")
     with assert_undisturbed(cluster, [*others, "s1"]):

@@ -13,6 +13,9 @@ import typing as t
 
 Nodes = t.Mapping[str, t.Mapping[str, t.Any]]  # the `id` and the `address` of each node, by its name
 
+CONFIG = "/etc/corosync/corosync.conf"
+MARKER = "# A cluster of holdfast.sso."
+
 _NODE_LIST = re.compile(r"^nodelist \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)
 _NODE = re.compile(r"\bnode\s*\{(.*?)\}", re.DOTALL)
 
@@ -25,6 +28,11 @@ def read_setting(text: str, name: str) -> str:
 def parse_nodes(config: str) -> Nodes:
     entries = _NODE.findall(re.sub(r"(?m)^\s*#.*", "", config))
     return {read_setting(each, "name"): {"id": int(read_setting(each, "nodeid")), "address": read_setting(each, "ring0_addr")} for each in entries}
+
+
+def list_members(config: str) -> list[str]:
+    """Empty for a file that the role has not written."""
+    return list(parse_nodes(config)) if MARKER in config.splitlines() else []
 
 
 def has_quorum_device(config: str) -> bool:

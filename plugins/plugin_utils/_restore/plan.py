@@ -74,6 +74,13 @@ class Restore:
         return [name for name in self.hosts("sso_cluster", "sso_quorum_device") if "host" not in self.states.get(name, {})]
 
     @property
+    def unlisted_members(self) -> list[str]:
+        """The members that the inventory lacks. All members must name one, because a member that was off may have missed a removal."""
+        lists = (self.servers[name]["host"]["cluster_members"] for name in self.hosts("sso_cluster") if name in self.servers)
+        known = [set(each) for each in lists if each]
+        return sorted(set.intersection(*known).difference(self.hosts("sso_cluster"))) if known else []
+
+    @property
     def lacks_member(self) -> bool:
         """Whether a member was removed, and has no successor yet. The members and the quorum device then have an even number."""
         members, is_ours = self.hosts("sso_cluster"), self.topology == "cluster" or self.engine != "external"
@@ -179,6 +186,8 @@ def _host_errors(restore: Restore) -> t.Iterator[str]:
         yield "no host answers that may become the master: put a new host or a server into group sso_master"
     elif restore.topology != STANDBY_TOPOLOGY and not any("agent" in restore.servers[name]["host"]["parts"] for name in restore.candidates):
         yield "no member of the cluster has survived: set sso_topology to standby_promotion for the restore, and then make the cluster with site.yml"
+    for name in restore.unlisted_members:
+        yield f"{name} is a member of the cluster, and group sso_cluster lacks it: put it back, even if it is dead. remove_server.yml removes a member"
 
 
 def _database_errors(restore: Restore) -> t.Iterator[str]:

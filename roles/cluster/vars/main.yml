@@ -3,7 +3,7 @@ _sso_members: "{{ groups['sso_cluster'] | default([]) | sort }}"
 _sso_quorum_devices: "{{ groups['sso_quorum_device'] | default([]) }}"
 _sso_has_quorum_device: "{{ _sso_quorum_devices | length > 0 }}"
 _sso_corosync_config: /etc/corosync/corosync.conf
-# The line that marks our corosync.conf. The module _cluster_info looks for it.
+# The line that marks our corosync.conf. The modules look for it.
 _sso_corosync_marker: "# A cluster of holdfast.sso."
 _sso_authkey: /etc/corosync/authkey
 # The checksum of the configuration that Corosync was started with, or has last reloaded.

@@ -129,3 +129,15 @@ def test_run_that_completes_the_restore_of_a_named_snapshot_keeps_the_newer_rows
 def test_cluster_lacks_a_member_after_a_removal(members: str, devices: str, lacks_member: bool) -> None:
     groups = {"sso_cluster": list(members), "sso_quorum_device": list(devices)}
     assert Restore({}, groups=groups, now=0.0, topology="cluster").lacks_member == lacks_member
+
+
+@pytest.mark.parametrize(
+    ("configured", "listed", "refused"),
+    [({"a": "ab"}, "a", "b"), ({"a": "ab", "c": ""}, "ac", "b"), ({"a": "ab"}, "ab", ""), ({"a": "abc", "c": "ac"}, "ac", "")],
+)
+def test_inventory_must_have_all_members_of_the_cluster(configured: dict[str, str], listed: str, refused: str) -> None:
+    states = {name: {"unreachable": True} for name in listed} | {name: server("agent") for name in configured}
+    for name, members in configured.items():
+        states[name]["host"]["cluster_members"] = list(members)
+    errors = plan_restore(Restore(states, groups={"sso_servers": list(listed), "sso_cluster": list(listed)}, now=0.0, topology="cluster"))["errors"]
+    assert [error.partition(" is a member of the cluster")[0] for error in errors] == list(refused)
