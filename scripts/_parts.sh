@@ -8,8 +8,8 @@ OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 
-# The daemon's tests that start, kill and restore many real servers.
-PROCESS_TESTS=(tests/processes tests/released/test_released_data.py tests/security/test_edited_{environment,rows}.py)
+# The daemon's tests that start, kill and restore many servers, real or simulated.
+PROCESS_TESTS=(tests/{processes,local_copy,history} tests/released/test_released_data.py tests/security/test_edited_{environment,rows}.py)
 
 # install_packages STEP...: install the Debian packages that these steps need.
 install_packages() {
