@@ -34,4 +34,4 @@ bugfixes:
   - ssod - a prune waits until each server has re-encrypted the rows that only its local copy has.
   - ssod - a promotion after a rollback no longer fails if another server reports a higher epoch meanwhile.
   - ssod - after a restore, ``rollback`` no longer makes a destroyed version current.
-  - ssod - a server that returns while there is no master asks the others for withdrawn rights.
+  - ssod - a server that was off asks the master or the others for withdrawn rights before it gives out a value.

@@ -105,6 +105,10 @@ class Daemon:
         await self._server.copy.open()
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
+        # The database may be a restored one, with rights that were withdrawn while this server was off. A server without the
+        # database or a keyring learns of those before it can read any right.
+        if not self._is_restart and schema.is_checked and self._context.node.keyring is not None:
+            self._endpoints.rights_known.clear()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
         # After a restart, local callers wait until this server has its keyring and the rights. Without the database, they would
         # wait in vain, and Pacemaker would take the silence for a dead ssod.
@@ -114,10 +118,13 @@ class Daemon:
         self._spawn(self._run_systemd_watchdog())
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
-                if do_callers_wait and await self._is_ready_without_master():
-                    do_callers_wait = False
-                    await self._endpoints.serve_local_callers()
+                if schema.is_checked and await self._is_ready_without_master():
+                    await self._learn_withdrawals()
+                    if do_callers_wait:
+                        do_callers_wait = False
+                        await self._endpoints.serve_local_callers()
                 await ha.fetcher.refresh()
+                await self._learn_withdrawals()
                 await self._server.services.offline.step()
                 if not self._context.policy.is_copied:
                     with suppress(SsodError):
@@ -125,10 +132,21 @@ class Daemon:
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
+        self._endpoints.rights_known.set()
         if do_callers_wait:
             await self._endpoints.serve_local_callers()
         self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
+
+    async def _learn_withdrawals(self) -> None:
+        """Let the requests that wait for the rights go on. An attached server already has the master's ledger."""
+        if self._endpoints.rights_known.is_set() or self._context.copy.is_database_lost:
+            return
+        if not self._context.node.is_attached:
+            await self._server.services.offline.wait_for_ledgers()
+        with suppress(SsodError):
+            await self._context.policy.reload()
+        self._endpoints.rights_known.set()
 
     async def _is_ready_without_master(self) -> bool:
         """Whether this server can decrypt, and the database shows that the master is gone. Asking a dead host takes seconds."""

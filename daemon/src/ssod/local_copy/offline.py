@@ -15,7 +15,7 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.ha.ledger_sync import MAX_PLAIN_SERVERS_ASKED
 from ssod.system.tasks import spawn_background_task
 
-# Before a server serves from its copy, it waits this long for the ledgers of the others (seconds). Later answers still count.
+# Before a server serves without a master, it waits this long for the ledgers of the others (seconds). Later answers still count.
 LEDGER_WAIT_SECONDS = 2.0
 # While the database is lost, it asks again. The pause doubles from the first value to the second (seconds).
 MIN_LEDGER_PAUSE_SECONDS, MAX_LEDGER_PAUSE_SECONDS = 1.0, 30.0
@@ -43,26 +43,30 @@ class OfflineService(ServiceBase):
     async def step(self) -> None:
         """Call this after the first attempt to reach the database and the master, and then regularly."""
         node, copy = self._node, self._copy
-        if not copy.max_age:
-            return
         async with self._lock:
             if node.health.server_removed_message is not None:
                 await copy.destroy()
             self._may_lack_withdrawals = copy.is_database_lost or (self._may_lack_withdrawals and not node.is_attached)
             if copy.is_database_lost:
                 await self._list_servers()
-                if pulls := self._exchange_ledgers():
-                    await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
+                await self.wait_for_ledgers()
             elif self._may_lack_withdrawals:
                 self._exchange_ledgers()  # the database may be a restored one
             else:
                 self._ask_at, self._pause = float("-inf"), MIN_LEDGER_PAUSE_SECONDS
+            if not copy.max_age:
+                return
             if node.keyring is None and not (node.settings.may_become_master or node.is_attached or copy.is_removed):
                 await self._borrow_keyring()
             if copy.problem() is not None:
                 self._policy.forget_copied()
             elif not self._policy.is_copied and await self._policy.reload_from_copy(is_first=True):
                 self._info(f"serving the local copy of {copy.current_at and copy.current_at.utc:%Y-%m-%dT%H:%M:%SZ}")
+
+    async def wait_for_ledgers(self) -> None:
+        """Ask the other servers which rights were withdrawn, unless they were asked a moment ago."""
+        if pulls := self._exchange_ledgers():
+            await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
 
     async def _list_servers(self) -> None:
         """Without a keyring, this server cannot check the list. It then relies on the certificates, as with the database."""
