@@ -19,7 +19,7 @@ bugfixes:
   - snapshots - a database that was put back and lacks only changes of values now counts as a loss, so the good snapshot is kept. A standby that was
     off notices this too, in a place that it shares with the earlier master.
   - site.yml - no longer fails with a wrong cause if one of two members is on standby.
-  - snapshots - a directory no longer counts as saved while its file system from ``/etc/fstab`` is not mounted.
+  - snapshots - a directory no longer counts as saved while its file system from ``/etc/fstab`` or a mount unit is not mounted.
   - promote_master - a second run removes the preference that an interrupted one has left, and the status reports it. It kept the cluster from
     replacing an unfit master for ten minutes.
   - snapshots - a file system that reports no size no longer counts as full.

@@ -17,8 +17,8 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - Creates a missing directory if its parent exists. Gives a directory to O(user) if it is empty and belongs to root.
-  - Leaves every other directory as it is, and warns if O(user) cannot write to it. It also leaves a directory alone if C(/etc/fstab) has
-    a file system for it that is not mounted, because snapshots would then fill the host's own disk.
+  - Leaves every other directory as it is, and warns if O(user) cannot write to it. It also leaves a directory alone if C(/etc/fstab) or
+    an enabled mount unit has a file system for it that is not mounted, because snapshots would then fill the host's own disk.
 options:
   paths:
     description: The directories.
@@ -30,7 +30,7 @@ options:
     type: str
     default: ssod
   fstab:
-    description: The file that lists the host's file systems.
+    description: The file that lists the host's file systems. The mount units are in C(systemd/system) beside it.
     type: path
     default: /etc/fstab
 attributes:
@@ -80,9 +80,16 @@ def read_mount_points(fstab: str) -> list[str]:
     return [point for point in points if point.startswith("/")]
 
 
+def read_enabled_mount_units(units: pathlib.Path) -> list[str]:
+    """A unit's name is its escaped mount point."""
+    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in units.glob("*/*.*mount") if link.exists()]
+    return [os.path.join("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name))) for name in names]
+
+
 def find_unmounted(module: AnsibleModule, path: str) -> str | None:
     """The mount point above or at `path` on which a file system should be mounted, but is not."""
-    for point in map(os.path.normpath, read_mount_points(module.params["fstab"])):
+    fstab = module.params["fstab"]
+    for point in map(os.path.normpath, read_mount_points(fstab) + read_enabled_mount_units(pathlib.Path(fstab).parent / "systemd/system")):
         is_above = any(os.path.commonpath([each, point]) == point for each in (path, os.path.realpath(path)))
         # os.path.ismount does not see a bind mount.
         if is_above and module.run_command(["mountpoint", "--quiet", point])[0] != 0:

@@ -268,13 +268,23 @@ def test_fetch_offers_only_an_earlier_snapshot_of_the_same_environment(place: Pa
 
 
 def test_directory_is_refused_while_its_file_system_is_not_mounted(tmp_path: Path) -> None:
-    (fstab := tmp_path / "fstab").write_text(
-        f"# nas:/ {tmp_path} nfs\nproc /proc proc\nnas:/ {tmp_path}/my\\040nas nfs\n/swap none swap\n"
-    )
-    require_mounted(tmp_path / "other", fstab)
-    require_mounted(Path("/proc/snapshots"), fstab)
+    (tmp_path / "fstab").write_text(f"# nas:/ {tmp_path} nfs\nproc /proc proc\nnas:/ {tmp_path}/my\\040nas nfs\n/swap none swap\n")
+    require_mounted(tmp_path / "other", tmp_path)
+    require_mounted(Path("/proc/snapshots"), tmp_path)
     with pytest.raises(OSError, match="my nas is not mounted"):
-        require_mounted(tmp_path / "my nas" / "snapshots", fstab)
+        require_mounted(tmp_path / "my nas" / "snapshots", tmp_path)
+
+
+@pytest.mark.parametrize("kind", ["mount", "automount"])
+def test_directory_is_refused_while_its_enabled_mount_unit_is_not_active(tmp_path: Path, kind: str) -> None:
+    (wanted := tmp_path / "systemd/system/remote-fs.target.wants").mkdir(parents=True)
+    (unit := wanted.parent / rf"holdfast\x2dtest-b\xc3\xbcro.{kind}").touch()
+    require_mounted(place := Path("/holdfast-test/büro/snapshots"), tmp_path)
+    (wanted / unit.name).symlink_to(unit)
+    with pytest.raises(OSError, match="/holdfast-test/büro is not mounted"):
+        require_mounted(place, tmp_path)
+    unit.unlink()
+    require_mounted(place, tmp_path)
 
 
 def test_file_system_without_a_size_is_not_full(place: Path, disk: FakeDisk) -> None:

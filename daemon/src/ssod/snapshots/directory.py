@@ -22,10 +22,10 @@ RESERVED_SHARE = 0.1
 MAX_RESERVED_BYTES = 1 << 30
 
 
-def require_mounted(path: Path, fstab: Path = Path("/etc/fstab")) -> None:
+def require_mounted(path: Path, etc: Path = Path("/etc")) -> None:
     """Raises OSError if the file system for `path` is not mounted. Snapshots would then stay on the host's own disk."""
     mounted, real = _read_mount_points(Path("/proc/self/mounts")) | {Path("/")}, path.resolve()
-    points = mounted | _read_mount_points(fstab)
+    points = mounted | _read_mount_points(etc / "fstab") | _read_enabled_mount_units(etc / "systemd/system")
     if (point := next(each for each in (real, *real.parents) if each in points)) not in mounted:
         raise OSError(errno.ENODEV, f"{point} is not mounted")
 
@@ -36,6 +36,12 @@ def _read_mount_points(table: Path) -> set[Path]:
         rows = [line.split() for line in table.read_bytes().splitlines()]
     points = (row[1] for row in rows if len(row) > 1 and not row[0].startswith(b"#"))
     return {Path(os.fsdecode(re.sub(rb"\\([0-3][0-7]{2})", lambda match: bytes([int(match[1], 8)]), each))) for each in points}
+
+
+def _read_enabled_mount_units(units: Path) -> set[Path]:
+    """A unit's name is its escaped mount point. The file itself may be readable only for root."""
+    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in units.glob("*/*.*mount") if os.path.exists(link))
+    return {Path("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), each))) for each in names}
 
 
 class Directory:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import subprocess
 import tempfile
 import typing as t
 
@@ -82,6 +83,17 @@ def test_a_mount_point_without_its_file_system_is_left_alone(parent: pathlib.Pat
     (parent / "fstab").write_text(f"# a comment\n/dev/vda / ext4 defaults 0 1\nnas:/backup {parent}/my\\040nas nfs defaults 0 0\n")
     assert f"{parent}/my nas is not mounted" in prepare(parent, name).output
     assert ((parent / "my nas").owner(), list((parent / "my nas").iterdir())) == ("root", [])
+
+
+def test_the_mount_point_of_an_enabled_unit_is_left_alone(parent: pathlib.Path) -> None:
+    point, units = parent / "my-nas", parent / "systemd/system"
+    units.mkdir(parents=True)
+    name = subprocess.check_output(["systemd-escape", "--path", "--suffix=mount", point], text=True).strip()
+    (units / name).touch()
+    (units / "remote-fs.target.wants").mkdir()
+    (units / "remote-fs.target.wants" / name).symlink_to(units / name)
+    assert f"{point} is not mounted" in prepare(parent, point.name).output
+    assert not point.exists()
 
 
 def test_a_file_in_its_place_is_reported(parent: pathlib.Path) -> None:
