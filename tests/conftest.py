@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import importlib
 import importlib.util
 import pathlib
@@ -38,6 +39,12 @@ def make_importable() -> None:
         parent, _unused, child = name.rpartition(".")
         if parent:
             setattr(sys.modules[parent], child, package)
+
+
+def pytest_collection_finish() -> None:
+    # Otherwise the garbage collector walks through all modules and collected tests again and again.
+    gc.freeze()
+    gc.set_threshold(20_000)
 
 
 make_importable()

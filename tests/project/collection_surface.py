@@ -77,7 +77,7 @@ def with_redirects(interfaces: Surface, routing: dict[str, Any]) -> Surface:
 
 
 def _read(path: Path) -> Any:
-    return yaml.safe_load(path.read_text())
+    return yaml.load(path.read_text(), Loader=yaml.CSafeLoader)
 
 
 def _plugins(kind: str, directory: str) -> Surface:
@@ -127,7 +127,7 @@ def _documentation(path: Path) -> dict[str, Any]:
     """The texts that ansible-doc reads, without running the plugin."""
     assigned = (node for node in ast.parse(path.read_text()).body if isinstance(node, ast.Assign))
     texts = {getattr(node.targets[0], "id", ""): node.value for node in assigned}
-    return {name: yaml.safe_load(ast.literal_eval(texts[name])) for name in ("DOCUMENTATION", "RETURN")}
+    return {name: yaml.load(ast.literal_eval(texts[name]), Loader=yaml.CSafeLoader) for name in ("DOCUMENTATION", "RETURN")}
 
 
 def _fragment(name: str) -> dict[str, Any]:
@@ -138,7 +138,7 @@ def _fragment(name: str) -> dict[str, Any]:
     assert spec.loader is not None
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
-    return yaml.safe_load(getattr(module.ModuleDocFragment, (part or "documentation").upper()))
+    return yaml.load(getattr(module.ModuleDocFragment, (part or "documentation").upper()), Loader=yaml.CSafeLoader)
 
 
 def _options(options: dict[str, Any], prefix: str = "") -> Iterator[str]:

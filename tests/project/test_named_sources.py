@@ -31,6 +31,7 @@ def code_spans(page: str) -> list[str]:
     return [match[2] for match in re.finditer(r"(```|`)(.+?)\1", read(page), re.DOTALL)]
 
 
+@cache
 def find_files(path: str) -> list[str]:
     """The files at or below a path. Pages may omit the start of a path, as in `core/access.py`."""
     path = path.rstrip("/")
@@ -81,6 +82,6 @@ def test_parts_of_the_node_in_the_architecture_are_those_that_it_creates() -> No
 
 def test_pages_in_messages_and_comments_exist() -> None:
     files = [file for file in FILES if (PROJECT / file).is_file()]
-    mentions = {(file, page) for file in files for page in re.findall(r"(?<![\w/])docs/\w[\w/-]*\.md", read(file))}
+    mentions = {(file, page) for file in files for page in re.findall(r"docs/(?<![\w/]docs/)\w[\w/-]*\.md", read(file))}
     assert mentions
     assert sorted((file, page) for file, page in mentions if page not in FILES) == []

@@ -9,13 +9,13 @@ from __future__ import annotations
 import pathlib
 
 import pytest
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 PLAYS = [
     pytest.param(play, id=f"{path.stem}: {play['name']}")
     for path in sorted(PROJECT.glob("playbooks/**/*.yml"))
-    for play in yaml.safe_load(path.read_text(encoding="utf-8"))
+    for play in parse_yaml(path.read_text(encoding="utf-8"))
     if "hosts" in play
 ]
 

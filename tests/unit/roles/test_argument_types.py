@@ -14,9 +14,9 @@ import pathlib
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 jinja2 = pytest.importorskip("jinja2")
-yaml = pytest.importorskip("yaml")
 
 from jinja2 import nodes
 
@@ -44,7 +44,7 @@ def options() -> dict[str, str]:
     """The declared type of each variable. It is the same in every role that has the variable."""
     types: dict[str, str] = {}
     for path in sorted(ROOT.glob("roles/*/meta/argument_specs.yml")):
-        for entry in yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"].values():
+        for entry in parse_yaml(path.read_text(encoding="utf-8"))["argument_specs"].values():
             for name, option in (entry.get("options") or {}).items():
                 assert types.setdefault(name, option["type"]) == option["type"], f"{name} has two types"
     return types
@@ -78,7 +78,7 @@ def expressions(value: t.Any, is_condition: bool = False, converts: bool = False
 def templates(path: pathlib.Path) -> t.Iterator[tuple[Expression, nodes.Template]]:
     text = path.read_text(encoding="utf-8")
     if path.suffix == ".yml":
-        for each in expressions(yaml.safe_load(text)):
+        for each in expressions(parse_yaml(text)):
             yield each, jinja2.Environment().parse(each.text)
     else:
         marks = {"variable_start_string": "[[", "variable_end_string": "]]"} if "[[ sso_" in text else {}

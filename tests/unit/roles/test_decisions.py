@@ -14,8 +14,8 @@ import typing as t
 
 import jinja2
 import pytest
-import yaml
 from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TEXTS = {
@@ -36,7 +36,7 @@ def strings(value: object) -> t.Iterator[str]:
 
 def calls() -> t.Iterator[tuple[str, list[str]]]:
     for path, text in TEXTS.items():
-        for each in strings(yaml.safe_load(text) if path.suffix == ".yml" else text):
+        for each in strings(parse_yaml(text) if path.suffix == ".yml" else text):
             found = jinja2.Environment().parse(each).find_all(jinja2.nodes.Filter) if "holdfast.sso._decide" in each else ()
             yield from ((call.node.value, [argument.key for argument in call.kwargs]) for call in found if call.name == "holdfast.sso._decide")
 

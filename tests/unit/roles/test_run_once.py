@@ -14,7 +14,7 @@ import pathlib
 import typing as t
 
 import pytest
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # These actions run only on the control node.
@@ -35,4 +35,4 @@ def remote_tasks_that_run_once(tasks: list[dict[str, t.Any]], once: bool = False
 
 @pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/**/*.yml")), ids=lambda path: str(path.relative_to(ROLES)))
 def test_remote_tasks_with_run_once_also_have_delegate_to(path: pathlib.Path) -> None:
-    assert list(remote_tasks_that_run_once(yaml.safe_load(path.read_text(encoding="utf-8")) or [])) == []
+    assert list(remote_tasks_that_run_once(parse_yaml(path.read_text(encoding="utf-8")) or [])) == []

@@ -14,7 +14,7 @@ import pathlib
 import typing as t
 
 import pytest
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 REQUIRED_VARIABLES = {"ansible_become_user": "postgres", "ansible_python_interpreter": "/usr/bin/python3"}
@@ -34,5 +34,5 @@ def tasks_as_postgres(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.A
 
 @pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/**/*.yml"), *ROLES.glob("*/handlers/*.yml")]), ids=lambda path: "/".join(path.parts[-3:]))
 def test_a_task_as_postgres_ignores_the_variables_of_the_host(path: pathlib.Path) -> None:
-    tasks = tasks_as_postgres(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
+    tasks = tasks_as_postgres(parse_yaml(path.read_text(encoding="utf-8")) or [])
     assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []

@@ -14,7 +14,7 @@ import pathlib
 import typing as t
 
 import pytest
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 REQUIRED_VARIABLES = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
@@ -30,7 +30,7 @@ def tasks_on_localhost(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.
 
 @pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/**/*.yml")), ids=lambda path: str(path.relative_to(ROLES)))
 def test_a_task_on_the_control_node_ignores_the_variables_of_the_hosts(path: pathlib.Path) -> None:
-    tasks = tasks_on_localhost(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
+    tasks = tasks_on_localhost(parse_yaml(path.read_text(encoding="utf-8")) or [])
     assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []
 
 
@@ -40,7 +40,7 @@ def test_the_control_node_needs_no_program_of_linux(path: pathlib.Path) -> None:
     program.
     """
     text = path.read_text(encoding="utf-8")
-    commands = [str(task["ansible.builtin.command"]["argv"]) for task in every_task(yaml.safe_load(text) or []) if "ansible.builtin.command" in task]
+    commands = [str(task["ansible.builtin.command"]["argv"]) for task in every_task(parse_yaml(text) or []) if "ansible.builtin.command" in task]
     assert [command for command in commands if not command.lstrip("['").startswith("{{")] == []
     assert "ansible.builtin.pipe" not in text
 

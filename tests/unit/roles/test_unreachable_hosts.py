@@ -14,7 +14,7 @@ import pathlib
 import typing as t
 
 import pytest
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 FILES = sorted([*ROOT.glob("roles/*/tasks/**/*.yml"), *ROOT.glob("playbooks/**/*.yml")])
@@ -29,10 +29,10 @@ def tasks_in(part: t.Any) -> t.Iterator[dict[str, t.Any]]:
 
 
 def test_some_tasks_ignore_unreachable_hosts() -> None:
-    assert any("ignore_unreachable" in task for path in FILES for task in tasks_in(yaml.safe_load(path.read_text("utf-8"))))
+    assert any("ignore_unreachable" in task for path in FILES for task in tasks_in(parse_yaml(path.read_text("utf-8"))))
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.parent.name}/{path.stem}")
 def test_tasks_that_ignore_unreachable_hosts_also_ignore_errors(path: pathlib.Path) -> None:
-    tasks = tasks_in(yaml.safe_load(path.read_text("utf-8")))
+    tasks = tasks_in(parse_yaml(path.read_text("utf-8")))
     assert [task["name"] for task in tasks if task.get("ignore_unreachable") and not task.get("ignore_errors")] == []

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pathlib
 import typing as t
 
-import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # The role's main tasks wait for the master again.
@@ -27,6 +27,6 @@ def test_result_of_a_wait_that_cannot_fail_is_read() -> None:
     unread = []
     for path in ROLES.glob("*/tasks/**/*.yml"):
         text = path.read_text(encoding="utf-8")
-        tasks = yaml.safe_load(text) if "until:" in text else []
+        tasks = parse_yaml(text) if "until:" in text else []
         unread += [each["register"] for each in find_silent_waits(tasks) if each["register"] not in str(tasks).replace(str(each), "")]
     assert unread == OPTIONAL_WAITS
