@@ -88,7 +88,7 @@ _rclone() {
   PATH=$prefix/bin:$PATH _pytest rclone-daemon tests/snapshots tests/processes/test_snapshot_places.py
 }
 
-_model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest model-daemon tests/local_copy/test_restore_model.py; }
+_model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest model-daemon --dist load tests/local_copy/test_restore_model.py; }
 
 _ruff() { ruff check && ruff format --check --quiet; }
 
