@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import signal
-import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -12,7 +11,7 @@ from typing import Any
 
 import pytest
 from postgres import Postgres, running_postgres
-from servers import FIELDS, Fleet, Server
+from servers import Fleet, Server
 from waiting import wait_for
 
 CONFIG = "/v1/applications/app/config"
@@ -85,29 +84,3 @@ def test_servers_start_without_the_database_and_bring_back_what_it_has_lost(
     ]
     assert [read(m1, name)["properties"]["password"] for name in ("db", "made")] == ["new", "later"]
     wait_for(lambda: s1.status()["can_encrypt"] and not copy_of(m2)["newer_rows"], "all is as before")
-
-
-@pytest.mark.parametrize("max_age", [3600, 0], ids=["with a copy", "without a copy"])
-def test_server_that_was_off_never_serves_a_withdrawn_right_from_a_restored_database(
-    fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path, max_age: int
-) -> None:
-    url = postgres.url()
-    database = url.partition("@/")[2].partition("?")[0]
-    m1, m2, s1 = fleet("m1", "m2", "s1", url=url).servers
-    program, path = m1.authority.issue(tmp_path, "program"), f"{CONFIG}/db?reveal=true"
-    m2.ok("PUT", "/v1/applications/app", {"enabled": True, "users": ["certificate:program"], "fields": FIELDS})
-    put(m2, "db", "secret")
-    assert m2.call("GET", path, files=program)[0] == 200
-    m2.stop()
-    m2.config.write_text(f"{m2.config.read_text()}[offline]\nmax_age = {max_age}\n")
-    m1.stop()
-    postgres.dump(database, tmp_path / "dump")
-    m1.start()
-    wait_for(lambda: s1.status()["can_encrypt"], "the master is back")
-    s1.ok("PUT", "/v1/applications/app", {"enabled": True, "users": ["user:another"], "fields": FIELDS})
-    m1.stop()
-    postgres.put_back(database, tmp_path / "dump")
-    with socket.create_server(("127.0.0.1", m1.port)):  # it never answers
-        m2.start()
-        assert m2.call("GET", path, files=program)[0] == 403
-        assert read(m2, "db")["properties"] == {"password": "secret"}

@@ -4,7 +4,7 @@ So requests can be authorised while the database cannot be reached.
 """
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Coroutine
 from contextlib import suppress
 from datetime import datetime
 
@@ -61,6 +61,12 @@ class PolicyCache:
         # Whether the rights are from the local copy, and whether they were ever read from the database and checked.
         self.is_copied = False
         self._has_stored_policy = False
+        self._learn_withdrawals: Callable[[], Coroutine[None, None, None]] | None = None
+        self._learning: asyncio.Task[None] | None = None
+
+    def delay_first_load(self, learn_withdrawals: Callable[[], Coroutine[None, None, None]]) -> None:
+        """Run this function once, when the database has answered, and before any of its rights count."""
+        self._learn_withdrawals = learn_withdrawals
 
     def use_copy(self, copy: CopyReader) -> None:
         self._copy = copy
@@ -79,7 +85,7 @@ class PolicyCache:
         reload_number, has_keyring = self._next_reload_number(), self._repository.rights.host.keyring is not None
         self._reloads_running += 1
         try:
-            policy = await self._executor(self._repository.read_policy, names)
+            policy = await self._read_policy(names)
         except DatabaseUnavailable as error:
             miss = self._copy.find_problem() if self._copy is not None and self.applications is None else None
             raise (error if miss is None else miss.explain(error)) from None
@@ -90,6 +96,14 @@ class PolicyCache:
             reload_number = self._next_reload_number() if self.is_copied else reload_number
             self.is_copied, self._has_stored_policy = False, self._has_stored_policy or has_keyring
         self._apply_policy(reload_number, names, policy)
+
+    async def _read_policy(self, names: Collection[str] | None) -> AccessPolicy:
+        if self.applications is None and (learn := self._learn_withdrawals) is not None:
+            await self._executor(self._repository.read_policy, [])  # without the database, fail at once
+            self._learning = self._learning or asyncio.create_task(learn())
+            await asyncio.wait({self._learning})
+            self._learn_withdrawals = None
+        return await self._executor(self._repository.read_policy, names)
 
     def _next_reload_number(self) -> int:
         self._reloads_started += 1
@@ -186,6 +200,15 @@ class PolicyCache:
         """Raises DatabaseUnavailable if this server has not yet read which certificates are revoked."""
         if self.applications is None:
             await self.reload()
+
+    async def ensure_revocations(self) -> None:
+        """Like `ensure_loaded`, for the requests of other servers. Two servers that start together must not wait for each other."""
+        if self.applications is None and self._learn_withdrawals is not None:
+            policy = await self._executor(self._repository.read_policy, [])
+            if not self.is_loaded():
+                self._revocation_list.set_stored_revocations(policy.revoked)
+        else:
+            await self.ensure_loaded()
 
     def is_loaded(self) -> bool:
         """Whether this server has read the applications since its start."""

@@ -20,7 +20,7 @@ from ssod.api.protocol import HttpConnection
 from ssod.api.request_body import BodyMemoryBudget, LargeBodyAuthorizer, require_json_content_type
 from ssod.api.request_parser import HttpRequest, Url
 from ssod.api.response import PROVISIONAL_HEADER, Response, encode_json, problem_response
-from ssod.api.route_spec import ENROLLED_SERVERS_ONLY, OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
+from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
@@ -75,7 +75,7 @@ class Exchange(msgspec.Struct, frozen=True):
 class AppContext:
     """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
     whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's synchronous
-    replica has all commits before a time of the monotonic clock. A request that needs a right waits for `rights_known`.
+    replica has all commits before a time of the monotonic clock.
     """
 
     callers: CallerResolver
@@ -85,7 +85,6 @@ class AppContext:
     admit: LargeBodyAuthorizer
     is_database_lost: Callable[[], bool] = lambda: False
     confirm_commits: Callable[[float], Awaitable[None]] | None = None
-    rights_known: asyncio.Event | None = None
 
 
 class App:
@@ -121,7 +120,6 @@ class App:
         self._on_refusal = context.on_refusal
         self._is_database_lost = context.is_database_lost
         self._confirm_commits = context.confirm_commits
-        self._rights_known = context.rights_known
 
     def handle(self, connection: HttpConnection, request: HttpRequest) -> None:
         """Answer a request. It gets a task only if it must wait for something other than the audit log."""
@@ -187,10 +185,6 @@ class App:
         outcome = self._call_handler(exchange, caller, self._find_target(exchange.request))
         return outcome if isinstance(outcome, Response) else await outcome
 
-    async def _respond_after(self, event: asyncio.Event, exchange: Exchange) -> Response:
-        await event.wait()
-        return await self._respond_after_lookup(exchange)  # the caller's certificate may be revoked by now
-
     async def _respond_to_large_request(self, exchange: Exchange) -> Response:
         """Check everything else before the body is read. A client that waits for `100 Continue` then does not send it in vain."""
         connection, request = exchange.connection, exchange.request
@@ -210,9 +204,6 @@ class App:
 
     def _call_handler(self, exchange: Exchange, caller: Caller, target: Target) -> Response | PendingResponse:
         connection, request, route = exchange.connection, exchange.request, target.route
-        known = self._rights_known
-        if known is not None and not known.is_set() and route.description.action not in {OPEN_TO_ANYBODY, ENROLLED_SERVERS_ONLY}:
-            return self._respond_after(known, exchange)
         body, request.body = bytes(request.body), bytearray()
         call = Call(caller, exchange.tracking_id)
         result = route.handler(Request(call, connection.peer, target.path, target.query, request.headers, body, self._callers))

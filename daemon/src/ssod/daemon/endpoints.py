@@ -28,9 +28,6 @@ class ServerEndpoints:
     def __init__(self, server: LocalServer, audit: AuditRecorder, store: SocketStore) -> None:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
-        # While this is clear, units and all requests that need a right wait.
-        self.rights_known = asyncio.Event()
-        self.rights_known.set()
 
         async def confirm_commits(before: float) -> None:
             if not context.database.has_confirmed_commits(before):
@@ -47,7 +44,6 @@ class ServerEndpoints:
             on_refusal=services.metrics.count_refusal,
             is_database_lost=lambda: context.copy.is_database_lost,
             confirm_commits=confirm_commits,
-            rights_known=self.rights_known,
             admit=context.authorizer.require_right_anywhere,
         )
         self._store = store
@@ -61,7 +57,7 @@ class ServerEndpoints:
             shared.tracking_prefix,
             shared.denials,
             log.warning,
-            lambda: context.node.health.is_starting() or not self.rights_known.is_set(),
+            context.node.health.is_starting,
         )
         self._socket_problem = ""
 

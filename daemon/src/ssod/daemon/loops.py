@@ -85,7 +85,6 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SNAPSHOT_STATUS_INTERVAL, snapshots.monitor.try_refresh)
     yield repeat_forever(server.services.copy_follower.run)
     yield repeat_every(OFFLINE_CHECK_INTERVAL, server.services.offline.step)
-    yield repeat_forever(rights.handle_news)
     yield repeat_forever(rights.follow_changes)
     yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)

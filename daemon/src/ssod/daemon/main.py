@@ -34,6 +34,8 @@ from ssod.unit_credentials.socket import refuse_interrupted_requests
 # At its start, ssod waits at most this long (seconds) for the first answers of the database and the master. Then it reports to
 # systemd that it is ready, even without these answers.
 FIRST_SYNC_TIMEOUT = 10.0
+# If the master has not answered within this time (seconds), ssod reads the rights meanwhile.
+SLOW_MASTER_SECONDS = 1.0
 
 # The sections of the configuration that a reload applies. The others need a restart.
 RELOADABLE_CONFIG_SECTIONS = frozenset({"tls", "access", "master", "check_rights"})
@@ -105,10 +107,9 @@ class Daemon:
         await self._server.copy.open()
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
-        # The database may be a restored one, with rights that were withdrawn while this server was off. A server without the
-        # database or a keyring learns of those before it can read any right.
-        if not self._is_restart and schema.is_checked and self._context.node.keyring is not None:
-            self._endpoints.rights_known.clear()
+        if self._context.node.keyring is not None:  # otherwise, it gets a ledger together with the keyring
+            offline = self._server.services.offline
+            self._context.policy.delay_first_load(lambda: offline.learn_withdrawals(is_restart=self._is_restart))
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
         # After a restart, local callers wait until this server has its keyring and the rights. Without the database, they would
         # wait in vain, and Pacemaker would take the silence for a dead ssod.
@@ -116,37 +117,36 @@ class Daemon:
         if not do_callers_wait:
             await self._endpoints.serve_local_callers()
         self._spawn(self._run_systemd_watchdog())
+        self._spawn(repeat_forever(self._server.services.rights_monitor.handle_news))
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
-                if schema.is_checked and await self._is_ready_without_master():
-                    await self._learn_withdrawals()
-                    if do_callers_wait:
-                        do_callers_wait = False
-                        await self._endpoints.serve_local_callers()
-                await ha.fetcher.refresh()
-                await self._learn_withdrawals()
+                if do_callers_wait and await self._is_ready_without_master():
+                    do_callers_wait = False
+                    await self._endpoints.serve_local_callers()
+                await self._ask_database_and_master()
                 await self._server.services.offline.step()
                 if not self._context.policy.is_copied:
-                    with suppress(SsodError):
-                        await self._context.policy.reload()
+                    await self._try_to_load_rights()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
-        self._endpoints.rights_known.set()
         if do_callers_wait:
             await self._endpoints.serve_local_callers()
         self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
 
-    async def _learn_withdrawals(self) -> None:
-        """Let the requests that wait for the rights go on. An attached server already has the master's ledger."""
-        if self._endpoints.rights_known.is_set() or self._context.copy.is_database_lost:
-            return
-        if not self._context.node.is_attached:
-            await self._server.services.offline.wait_for_ledgers()
+    async def _ask_database_and_master(self) -> None:
+        """Without a master, the first read of the rights waits for the other servers. So do not add that wait to this one."""
+        fetcher, node = self._context.ha.fetcher, self._context.node
+        refresh = spawn_background_task(fetcher.refresh())
+        await asyncio.wait({refresh}, timeout=SLOW_MASTER_SECONDS)
+        if not refresh.done() and node.keyring is not None and fetcher.master_to_follow() is not None:
+            await self._try_to_load_rights()
+        await refresh
+
+    async def _try_to_load_rights(self) -> None:
         with suppress(SsodError):
             await self._context.policy.reload()
-        self._endpoints.rights_known.set()
 
     async def _is_ready_without_master(self) -> bool:
         """Whether this server can decrypt, and the database shows that the master is gone. Asking a dead host takes seconds."""
@@ -155,8 +155,7 @@ class Daemon:
             return False
         if node.state.master == node.state.server or not node.health.is_master_unconfirmed:
             return False
-        with suppress(SsodError):
-            await self._context.policy.reload()
+        await self._try_to_load_rights()
         return self._context.policy.is_loaded()
 
     def _start_loops(self) -> None:

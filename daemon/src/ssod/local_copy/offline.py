@@ -17,6 +17,8 @@ from ssod.system.tasks import spawn_background_task
 
 # Before a server serves without a master, it waits this long for the ledgers of the others (seconds). Later answers still count.
 LEDGER_WAIT_SECONDS = 2.0
+# After a restart, it has usually missed nothing, and local callers have been waiting for seconds.
+RESTART_LEDGER_WAIT_SECONDS = 0.25
 # While the database is lost, it asks again. The pause doubles from the first value to the second (seconds).
 MIN_LEDGER_PAUSE_SECONDS, MAX_LEDGER_PAUSE_SECONDS = 1.0, 30.0
 # The time limit for a standby, which first asks the others for their ledgers (seconds).
@@ -49,7 +51,8 @@ class OfflineService(ServiceBase):
             self._may_lack_withdrawals = copy.is_database_lost or (self._may_lack_withdrawals and not node.is_attached)
             if copy.is_database_lost:
                 await self._list_servers()
-                await self.wait_for_ledgers()
+                if pulls := self._exchange_ledgers():
+                    await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
             elif self._may_lack_withdrawals:
                 self._exchange_ledgers()  # the database may be a restored one
             else:
@@ -63,10 +66,15 @@ class OfflineService(ServiceBase):
             elif not self._policy.is_copied and await self._policy.reload_from_copy(is_first=True):
                 self._info(f"serving the local copy of {copy.current_at and copy.current_at.utc:%Y-%m-%dT%H:%M:%SZ}")
 
-    async def wait_for_ledgers(self) -> None:
-        """Ask the other servers which rights were withdrawn, unless they were asked a moment ago."""
-        if pulls := self._exchange_ledgers():
-            await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
+    async def learn_withdrawals(self, *, is_restart: bool) -> None:
+        """The database may be a restored one, with rights that were withdrawn while this server was off. So ask the others, unless
+        this server has the master's ledger, or has asked them to become the master.
+        """
+        if self._node.view.last_known is None:
+            await self._node_sync.sync_if_stale()
+        self._ask_at = float("-inf")
+        if not self._node.is_attached and (pulls := self._exchange_ledgers()):
+            await asyncio.wait(pulls, timeout=RESTART_LEDGER_WAIT_SECONDS if is_restart else LEDGER_WAIT_SECONDS)
 
     async def _list_servers(self) -> None:
         """Without a keyring, this server cannot check the list. It then relies on the certificates, as with the database."""

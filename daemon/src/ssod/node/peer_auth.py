@@ -33,7 +33,7 @@ class PeerAuthenticator(ServiceBase):
             )
         # If the servers are those of the local copy, the ledger has the revocations.
         if self._node.view.last_known is not None or not self._node.view.listed:
-            await self._policy.ensure_loaded()
+            await self._policy.ensure_revocations()
         self._revocation_list.reject_revoked_certificate(peer.key)
         await self._ssod_certificates.require(peer, peer.name)
         return peer

@@ -1,0 +1,68 @@
+"""A standby was off while a right was withdrawn. It starts with a database from before that, and the master's host is dead."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+from postgres import Postgres
+from servers import FIELDS, Fleet, Server
+from waiting import wait_for
+
+APPLICATION = "/v1/applications/app"
+CONFIG = f"{APPLICATION}/config/db"
+
+
+class Site(NamedTuple):
+    standby: Server
+    witness: Server
+    database: str
+    former_user: tuple[Path, Path]
+
+    def read_as_former_user(self) -> int:
+        return self.standby.call("GET", f"{CONFIG}?reveal=true", files=self.former_user)[0]
+
+
+@pytest.fixture
+def site(fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path) -> Iterator[Site]:
+    url = postgres.url()
+    m1, m2, s1 = fleet("m1", "m2", "s1", url=url).servers
+    site = Site(m2, s1, url.partition("@/")[2].partition("?")[0], m1.authority.issue(tmp_path, "program"))
+    m2.ok("PUT", APPLICATION, {"enabled": True, "users": ["certificate:program"], "fields": FIELDS})
+    m2.ok("PUT", CONFIG, {"properties": {"password": "secret"}})
+    assert site.read_as_former_user() == 200
+    m2.stop()
+    postgres.dump(site.database, tmp_path / "dump")
+    s1.ok("PUT", APPLICATION, {"enabled": True, "users": ["user:another"], "fields": FIELDS})
+    m1.stop()
+    postgres.put_back(site.database, tmp_path / "dump")
+    with socket.create_server(("127.0.0.1", m1.port)):  # it never answers
+        yield site
+
+
+def test_first_request_of_the_former_user_is_refused(site: Site) -> None:
+    site.standby.start()
+    assert site.read_as_former_user() == 403
+    assert site.standby.ok("GET", f"{CONFIG}?reveal=true")["properties"] == {"password": "secret"}
+
+
+def test_server_without_a_copy_asks_the_others_when_its_database_arrives(site: Site, postgres: Postgres) -> None:
+    site.standby.config.write_text(f"{site.standby.config.read_text()}[offline]\nmax_age = 0\n")
+    postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS false")
+    site.standby.start()
+    assert site.read_as_former_user() == 503
+    postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS true")
+    assert wait_for(lambda: (status := site.read_as_former_user()) != 503 and status, "the database is back") == 403
+
+
+def test_server_without_a_copy_serves_if_nobody_answers_and_keeps_asking(site: Site) -> None:
+    site.standby.config.write_text(f"{site.standby.config.read_text()}[offline]\nmax_age = 0\n")
+    site.witness.stop()
+    site.standby.start()
+    assert site.read_as_former_user() == 200
+    site.witness.config.write_text(f"{site.witness.config.read_text()}[offline]\nmax_age = 0\n")
+    site.witness.start()
+    wait_for(lambda: site.read_as_former_user() == 403, "the standby has learnt of the withdrawal")
