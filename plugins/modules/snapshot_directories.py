@@ -81,8 +81,9 @@ def read_mount_points(fstab: str) -> list[str]:
 
 
 def read_enabled_mount_units(units: pathlib.Path) -> list[str]:
-    """A unit's name is its escaped mount point."""
-    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in units.glob("*/*.*mount") if link.exists()]
+    """A unit's name is its escaped mount point. A link to /dev/null masks it."""
+    links = [link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount")]
+    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in links if link.exists() and os.path.realpath(units / link.name) != os.devnull]
     return [os.path.join("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name))) for name in names]
 
 

@@ -285,6 +285,17 @@ def test_directory_is_refused_while_its_enabled_mount_unit_is_not_active(tmp_pat
         require_mounted(place, tmp_path)
     unit.unlink()
     require_mounted(place, tmp_path)
+    unit.symlink_to("/dev/null")
+    require_mounted(place, tmp_path)
+
+
+def test_mount_point_in_fstab_may_be_a_link(tmp_path: Path) -> None:
+    (tmp_path / "fstab").write_text(f"nas:/ {tmp_path}/nas nfs\nproc {tmp_path}/proc proc\n")
+    (tmp_path / "nas").symlink_to("real")
+    (tmp_path / "proc").symlink_to("/proc")
+    require_mounted(tmp_path / "proc/snapshots", tmp_path)
+    with pytest.raises(OSError, match="real is not mounted"):
+        require_mounted(tmp_path / "nas/snapshots", tmp_path)
 
 
 def test_file_system_without_a_size_is_not_full(place: Path, disk: FakeDisk) -> None:

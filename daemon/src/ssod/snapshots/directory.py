@@ -26,6 +26,7 @@ def require_mounted(path: Path, etc: Path = Path("/etc")) -> None:
     """Raises OSError if the file system for `path` is not mounted. Snapshots would then stay on the host's own disk."""
     mounted, real = _read_mount_points(Path("/proc/self/mounts")) | {Path("/")}, path.resolve()
     points = mounted | _read_mount_points(etc / "fstab") | _read_enabled_mount_units(etc / "systemd/system")
+    points |= {each.resolve() for each in (path, *path.parents) if each in points}  # any other one may be a mount that hangs
     if (point := next(each for each in (real, *real.parents) if each in points)) not in mounted:
         raise OSError(errno.ENODEV, f"{point} is not mounted")
 
@@ -39,8 +40,10 @@ def _read_mount_points(table: Path) -> set[Path]:
 
 
 def _read_enabled_mount_units(units: Path) -> set[Path]:
-    """A unit's name is its escaped mount point. The file itself may be readable only for root."""
-    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in units.glob("*/*.*mount") if os.path.exists(link))
+    """A unit's name is its escaped mount point. Its file may be readable only for root. A link to /dev/null masks it."""
+    links = (link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount"))
+    enabled = (link for link in links if os.path.exists(link) and os.path.realpath(units / link.name) != os.devnull)
+    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in enabled)
     return {Path("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), each))) for each in names}
 
 

@@ -94,6 +94,9 @@ def test_the_mount_point_of_an_enabled_unit_is_left_alone(parent: pathlib.Path) 
     (units / "remote-fs.target.wants" / name).symlink_to(units / name)
     assert f"{point} is not mounted" in prepare(parent, point.name).output
     assert not point.exists()
+    (units / name).unlink()
+    (units / name).symlink_to("/dev/null")
+    assert prepare(parent, point.name).changed
 
 
 def test_a_file_in_its_place_is_reported(parent: pathlib.Path) -> None:
