@@ -18,6 +18,8 @@ from postgres import Postgres
 from servers import FIELDS, OWN_GROUP, Fleet, Server
 from waiting import LIMIT, report_seconds, wait_for
 
+from ssod.core.limits import OFFLINE_LONG_POLL_SECONDS
+
 APP = {"fields": FIELDS, "users": [OWN_GROUP], "enabled": True}
 CONFIG = "/v1/applications/app/config/in"
 # The target for the notification of a waiting client (seconds). The requests ask to wait for longer than the tests do.
@@ -199,7 +201,7 @@ def test_notifications_resume_when_the_database_comes_back(fleet: Callable[..., 
     write(m1, "before")
     wait_for(lambda: host(s1) == "before", "s1 reads it")
     known = {"If-None-Match": etag(s1)}
-    watcher = PendingRequest(s1, CONFIG + "?wait=120", known)
+    watcher, stopped_at = PendingRequest(s1, CONFIG + "?wait=120", known), time.monotonic()
     postgres.stop()
     wait_for(lambda: s1.ok("GET", CONFIG)["cached_at"], "s1 serves its copy")
     postgres.start()
@@ -207,7 +209,13 @@ def test_notifications_resume_when_the_database_comes_back(fleet: Callable[..., 
     wait_for(lambda: m1.call("PUT", CONFIG, {"properties": {"host": "after"}})[0] == 200, "m1 writes again", target=5)
     wait_for(lambda: host(s1) == "after", "s1 hears of it", target=2 * NOTIFIED_WITHIN)
     watcher.end()
-    assert watcher.document["properties"] == {"host": "after"}
+    if watcher.status == 304:  # the loss of the database has shortened the wait, and a busy machine needs longer than that
+        assert watcher.at - stopped_at >= OFFLINE_LONG_POLL_SECONDS
+    else:
+        assert watcher.document["properties"] == {"host": "after"}
+    with waiting(s1, CONFIG + "?wait=120", {"If-None-Match": etag(s1)}) as later:
+        write(m1, "later")
+    assert later.document["properties"] == {"host": "later"}
 
 
 def test_ssoctl_runs_a_program_at_each_change(ready: Fleet, tmp_path: Path) -> None:
