@@ -145,7 +145,7 @@ class MasterLease:
         if not node.has_mandate:
             self._stay_passive(environment, node.settings.mandate.missing_reason())
             return
-        if node.certificate.removal_message is not None or node.health.has_removed_master:
+        if self._was_removed():
             self._stay_passive(environment, "the restored database names this server as the master, but it was removed since")
             return
         failed = [PLAIN_SERVER_MESSAGE]
@@ -168,17 +168,31 @@ class MasterLease:
             await self._keyring_store.update_if_present(
                 lambda keyring: with_database_current_key(keyring, environment).with_epoch(environment.epoch)
             )
-        started, accepted = node.clock.now(), self._node.view.reads.last_accepted
         previous_holder = environment.holder if self._claim is MasterLeaseClaim.FREE else None
         # `record_step_down` may be withdrawing an earlier confirmation at this moment. Wait for it, so that it does not withdraw
         # the new one.
         async with self._write_lock:
-            held = await self._renew(environment.epoch, previous_holder)
-            # Meanwhile, this server may have learnt that another server is the master.
-            unchanged = accepted == self._node.view.reads.last_accepted and node.state.mastership is Mastership.PASSIVE
-            if held and unchanged and node.has_mandate:
+            if not self._may_still_resume(environment.epoch):
+                return
+            started = node.clock.now()
+            if await self._renew(environment.epoch, previous_holder) and self._may_still_resume(environment.epoch):
                 node.lease.clear_step_down()
                 self.apply_mastership_change(Activated(environment.epoch, started))
+
+    def _may_still_resume(self, epoch: int) -> bool:
+        """Later reads count only if they bring news. With slow commits, some read ends during every confirmation."""
+        state, latest = self._node.state, self._node.view.environment
+        return (
+            latest is not None
+            and (latest.master, latest.epoch) == (state.master, state.epoch) == (state.server, epoch)
+            and state.mastership is Mastership.PASSIVE
+            and state.duplicate is None
+            and self._node.has_mandate
+            and not (self._was_removed() or self._resume_problems)
+        )
+
+    def _was_removed(self) -> bool:
+        return self._node.certificate.removal_message is not None or self._node.health.has_removed_master
 
     def _stay_passive(self, environment: Environment, reason: str) -> None:
         node = self._node
