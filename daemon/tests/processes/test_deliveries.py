@@ -214,7 +214,7 @@ def test_server_with_an_old_local_copy_takes_no_client_back(fleet: Callable[...,
         m1, m2 = fleet("m1", "m2", url=postgres.url()).servers
         allow(m1, "certificate:web1")
         put(m1, "old")
-        wait_for(lambda: (copy := m2.ok("GET", "/v1/status")["local_copy"])["works"] and copy["configurations"], "m2 has a copy")
+        m2.wait_for_copy_of_a_value()
         m2.stop()
         put(m1, "new")
         host = ClientHost(tmp_path / "web1", m2, m1)

@@ -114,6 +114,7 @@ def test_servers_that_have_missed_a_restore_refuse_the_old_database(
     returning = [servers[name] for name in absent]
     for server in returning:
         wait_for_password(server, "saved")
+        server.wait_for_copy_of_a_value()
     for server in servers.servers:
         server.send(signal.SIGSTOP) if is_frozen and server in returning else server.stop()
     m2.configure("database", new_database)
@@ -123,7 +124,7 @@ def test_servers_that_have_missed_a_restore_refuse_the_old_database(
     epoch = m2.status()["epoch"]
 
     for server in returning:
-        server.send(signal.SIGCONT) if is_frozen else server.start()
+        server.send(signal.SIGCONT) if is_frozen else server.start_until_ready()
     for server in returning:
         assert server.name == "m1" or server.call("POST", "/v1/master/activate", {})[0] != 200
         wait_for(lambda server=server: "m2 uses another one" in str(server.ok("GET", "/v1/status")["database"]), "it is noticed")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import select
 import socket
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import NamedTuple
 import pytest
 from postgres import Postgres
 from servers import FIELDS, Fleet, Server
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 APPLICATION = "/v1/applications/app"
 CONFIG = f"{APPLICATION}/config/db"
@@ -21,6 +22,7 @@ class Site(NamedTuple):
     witness: Server
     database: str
     former_user: tuple[Path, Path]
+    master_socket: socket.socket
 
     def read_as_former_user(self) -> int:
         return self.standby.call("GET", f"{CONFIG}?reveal=true", files=self.former_user)[0]
@@ -30,23 +32,36 @@ class Site(NamedTuple):
 def site(fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path) -> Iterator[Site]:
     url = postgres.url()
     m1, m2, s1 = fleet("m1", "m2", "s1", url=url).servers
-    site = Site(m2, s1, url.partition("@/")[2].partition("?")[0], m1.authority.issue(tmp_path, "program"))
+    database, user = url.partition("@/")[2].partition("?")[0], m1.authority.issue(tmp_path, "program")
     m2.ok("PUT", APPLICATION, {"enabled": True, "users": ["certificate:program"], "fields": FIELDS})
     m2.ok("PUT", CONFIG, {"properties": {"password": "secret"}})
-    assert site.read_as_former_user() == 200
+    assert m2.call("GET", f"{CONFIG}?reveal=true", files=user)[0] == 200
+    m2.wait_for_copy_of_a_value()
     m2.stop()
-    postgres.dump(site.database, tmp_path / "dump")
+    postgres.dump(database, tmp_path / "dump")
     s1.ok("PUT", APPLICATION, {"enabled": True, "users": ["user:another"], "fields": FIELDS})
     m1.stop()
-    postgres.put_back(site.database, tmp_path / "dump")
-    with socket.create_server(("127.0.0.1", m1.port)):  # it never answers
-        yield site
+    postgres.put_back(database, tmp_path / "dump")
+    with socket.create_server(("127.0.0.1", m1.port)) as silent:
+        yield Site(m2, s1, database, user, silent)
 
 
 def test_first_request_of_the_former_user_is_refused(site: Site) -> None:
     site.standby.start()
     assert site.read_as_former_user() == 403
     assert site.standby.ok("GET", f"{CONFIG}?reveal=true")["properties"] == {"password": "secret"}
+
+
+def test_server_that_loses_the_database_while_it_waits_is_ready_with_its_copy(site: Site, postgres: Postgres) -> None:
+    site.witness.stop()
+    site.master_socket.close()  # so the only wait is for the witness
+    with socket.create_server(("127.0.0.1", site.witness.port)) as silent:
+        site.standby.start()
+        assert select.select([silent], [], [], LIMIT)[0]
+        postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS false")
+        postgres.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{site.database}'")  # noqa: S608  ours
+        wait_for(lambda: site.standby.count_starts() == 2, "the standby is ready")
+        assert site.standby.ok("GET", f"{CONFIG}?reveal=true")["properties"] == {"password": "secret"}
 
 
 def test_server_without_a_copy_asks_the_others_when_its_database_arrives(site: Site, postgres: Postgres) -> None:

@@ -158,6 +158,16 @@ file = "{self.audit}"
     def wait_until_it_answers(self) -> None:
         wait_for(self.answers, f"{self.name} answers")
 
+    def start_until_ready(self) -> Server:
+        """A server answers before it tells systemd that it is ready. Until then, it may not have opened its local copy."""
+        before = self.count_starts()
+        self.start()
+        wait_for(lambda: self.count_starts() > before, f"{self.name} is ready")
+        return self
+
+    def count_starts(self) -> int:
+        return self.log.read_text().count("event='started'")
+
     def answers(self) -> bool:
         assert self.process is None or self.process.poll() is None, self.log.read_text()
         try:
@@ -168,6 +178,9 @@ file = "{self.audit}"
     def send(self, number: int) -> None:
         assert self.process is not None
         self.process.send_signal(number)
+
+    def wait_for_copy_of_a_value(self) -> None:
+        wait_for(lambda: (copy := self.ok("GET", "/v1/status")["local_copy"])["works"] and copy["configurations"], "it has a copy")
 
     def remove_local_copy(self) -> None:
         """The server must be stopped. It may not have made its copy yet."""

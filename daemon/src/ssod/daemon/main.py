@@ -124,9 +124,7 @@ class Daemon:
                     do_callers_wait = False
                     await self._endpoints.serve_local_callers()
                 await self._ask_database_and_master()
-                await self._server.services.offline.step()
-                if not self._context.policy.is_copied:
-                    await self._try_to_load_rights()
+                await self._load_rights_or_copy()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
         self._server.clock_monitor.observe()
@@ -143,6 +141,16 @@ class Daemon:
         if not refresh.done() and node.keyring is not None and fetcher.master_to_follow() is not None:
             await self._try_to_load_rights()
         await refresh
+
+    async def _load_rights_or_copy(self) -> None:
+        offline, policy = self._server.services.offline, self._context.policy
+        had_database = not self._server.copy.is_database_lost
+        await offline.step()
+        if not policy.is_copied:
+            await self._try_to_load_rights()
+        if had_database and not policy.is_loaded():  # the database failed during the wait for the other servers
+            await self._context.ha.node_sync.sync()
+            await offline.step()
 
     async def _try_to_load_rights(self) -> None:
         with suppress(SsodError):
