@@ -56,10 +56,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Every scenario that neither `scripts/test ci` nor `package` runs.
+        # Every scenario that neither `scripts/test ci` nor `package` runs in full.
         scenario: [acme, clients, cluster, cluster_members, database_pair, distributions, hosts, interrupted, interrupted_member,
                    lost_database, monitoring, patroni, restore,
-                   runner, servers, snapshots, store, upgrade]
+                   runner, servers, snapshots, standby_promotion, store, upgrade]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}

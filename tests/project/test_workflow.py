@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-IN_CI = ["standby_promotion", "database_cluster"]
+IN_CI = ["database_cluster"]  # of standby_promotion, it leaves out the slow tests
 
 
 def test_each_scenario_runs_either_in_ci_or_nightly() -> None:

@@ -96,6 +96,7 @@ def test_planned_move_needs_no_backup_and_seals_as_the_inventory_says(env: Envir
     make_plain_again(env)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("outage")
 def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, outdated_backup: Path, tmp_path: Path) -> None:
     before, wrong = fingerprint(env), tmp_path / "wrong"
@@ -107,6 +108,7 @@ def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, o
     assert fingerprint(env) == before
 
 
+@pytest.mark.slow
 def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment, probes: Probes, outage: Recording) -> None:
     with env.start_playbook(*PROMOTE) as playbook:
         playbook.wait_for_output("Compare the backup with the database")
