@@ -12,6 +12,7 @@ release_summary: |
   - If you have followed the guide for ansible-vault, staging can read the values of production. Give each its own application.
   - Root on a host could read the passphrase and the backup of an interrupted run, in ``/run`` or ``/dev/shm``, until the next run or boot.
   - A removed server that was once a client could still read with that key. Run ``remove_client.yml`` for it.
+  - A revoked certificate could read if its request reached a server just as that server first read the database.
   - A former standby kept a sealed copy of the keyring. The upgrade destroys it. Rotate the master secret if such a disk has left your control.
 
   Know this too before you upgrade:

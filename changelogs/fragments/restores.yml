@@ -1,5 +1,6 @@
 ---
 security_fixes:
+  - ssod - a revoked certificate kept its rights in an application for a request that arrived before a starting server had read the rights.
   - ssod - a server could give the values of a deleted application to the users of a new one with its name, after it had been cut off from the
     database, or after ``database repair --newer-rows restore``. If you have used a name again for another team, change the earlier values.
   - ssod - a second restore could bring back a removed user, and a second repair could make a destroyed password current.

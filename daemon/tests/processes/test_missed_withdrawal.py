@@ -9,9 +9,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+from cryptography import x509
 from postgres import Postgres
 from servers import FIELDS, Fleet, Server
 from waiting import LIMIT, wait_for
+
+from ssod.core.crypto.x509 import public_key_hash
 
 APPLICATION = "/v1/applications/app"
 CONFIG = f"{APPLICATION}/config/db"
@@ -28,8 +31,13 @@ class Site(NamedTuple):
         return self.standby.call("GET", f"{CONFIG}?reveal=true", files=self.former_user)[0]
 
 
+def close_database(postgres: Postgres, name: str) -> None:
+    postgres.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
+    postgres.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'")  # noqa: S608  our own name
+
+
 @pytest.fixture
-def site(fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path) -> Iterator[Site]:
+def site(fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Site]:
     url = postgres.url()
     m1, m2, s1 = fleet("m1", "m2", "s1", url=url).servers
     database, user = url.partition("@/")[2].partition("?")[0], m1.authority.issue(tmp_path, "program")
@@ -39,13 +47,18 @@ def site(fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path) -> Ite
     m2.wait_for_copy_of_a_value()
     m2.stop()
     postgres.dump(database, tmp_path / "dump")
-    s1.ok("PUT", APPLICATION, {"enabled": True, "users": ["user:another"], "fields": FIELDS})
+    if getattr(request, "param", "user") == "user":
+        s1.ok("PUT", APPLICATION, {"enabled": True, "users": ["user:another"], "fields": FIELDS})
+    else:
+        key = public_key_hash(x509.load_pem_x509_certificate(user[0].read_bytes()))
+        s1.ok("PUT", f"/v1/revocations/{key}", {"name": "program", "serial": "1", "expires_at": "2100-01-01T00:00:00Z"})
     m1.stop()
     postgres.put_back(database, tmp_path / "dump")
     with socket.create_server(("127.0.0.1", m1.port)) as silent:
         yield Site(m2, s1, database, user, silent)
 
 
+@pytest.mark.parametrize("site", ["user", "certificate"], indirect=True)
 def test_first_request_of_the_former_user_is_refused(site: Site) -> None:
     site.standby.start()
     assert site.read_as_former_user() == 403
@@ -58,15 +71,14 @@ def test_server_that_loses_the_database_while_it_waits_is_ready_with_its_copy(si
     with socket.create_server(("127.0.0.1", site.witness.port)) as silent:
         site.standby.start()
         assert select.select([silent], [], [], LIMIT)[0]
-        postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS false")
-        postgres.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{site.database}'")  # noqa: S608  ours
+        close_database(postgres, site.database)
         wait_for(lambda: site.standby.count_starts() == 2, "the standby is ready")
         assert site.standby.ok("GET", f"{CONFIG}?reveal=true")["properties"] == {"password": "secret"}
 
 
 def test_server_without_a_copy_asks_the_others_when_its_database_arrives(site: Site, postgres: Postgres) -> None:
     site.standby.config.write_text(f"{site.standby.config.read_text()}[offline]\nmax_age = 0\n")
-    postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS false")
+    close_database(postgres, site.database)
     site.standby.start()
     assert site.read_as_former_user() == 503
     postgres.execute(f"ALTER DATABASE {site.database} ALLOW_CONNECTIONS true")

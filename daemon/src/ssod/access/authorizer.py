@@ -75,6 +75,7 @@ class Authorizer:
         return permit
 
     def _refuse(self, right: str, caller: Caller, subject: str = "") -> None:
+        self._policy.revocation_list.reject_revoked_certificate(caller.certificate_key)
         if effective_roles(caller, self._policy.unchecked_grants) & ROLES_BY_RIGHT[right]:
             raise self._policy.missing_secret_error()
         require_right(right, caller, frozenset(), subject)
@@ -108,6 +109,9 @@ class Authorizer:
         return False
 
     def _caller_roles(self, caller: Caller, application: Application | None) -> frozenset[Role]:
+        # The request may have waited since it arrived: for its body, or for the first read of the rights.
+        if caller.certificate_key in self._policy.revocation_list.revoked_keys:
+            return frozenset()
         if application is not None:
             return effective_roles(caller, self._policy.grants, application.administrators, application.users)
         # Before its first read of the database, a server does not know which certificates are revoked. So it refuses all callers

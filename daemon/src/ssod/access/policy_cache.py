@@ -36,7 +36,7 @@ class PolicyCache:
         self, repository: AccessRepository, executor: BlockingExecutor, configured: RoleGrants, revocation_list: RevocationList
     ) -> None:
         self._repository = repository
-        self._revocation_list = revocation_list
+        self.revocation_list = revocation_list
         self._executor = executor
         self.applications: dict[str, Application] | None = None  # None until the first read
         self._stamps: dict[str, int] = {}
@@ -65,7 +65,7 @@ class PolicyCache:
         self._learning: asyncio.Task[None] | None = None
 
     def delay_first_load(self, learn_withdrawals: Callable[[], Coroutine[None, None, None]]) -> None:
-        """Run this function once, when the database has answered, and before any of its rights count."""
+        """Run this function when the database has answered. No right of the database counts until it has succeeded."""
         self._learn_withdrawals = learn_withdrawals
 
     def use_copy(self, copy: CopyReader) -> None:
@@ -100,8 +100,9 @@ class PolicyCache:
     async def _read_policy(self, names: Collection[str] | None) -> AccessPolicy:
         if self.applications is None and (learn := self._learn_withdrawals) is not None:
             await self._executor(self._repository.read_policy, [])  # without the database, fail at once
-            self._learning = self._learning or asyncio.create_task(learn())
-            await asyncio.wait({self._learning})
+            if self._learning is None or (self._learning.done() and self._learning.exception()):
+                self._learning = asyncio.create_task(learn())
+            await asyncio.shield(self._learning)
             self._learn_withdrawals = None
         return await self._executor(self._repository.read_policy, names)
 
@@ -145,7 +146,7 @@ class PolicyCache:
         self.unchecked_grants = RoleGrants.from_members(policy.unchecked_members)
         self.grants = self.configured_grants | self.stored_grants
         self.disabled_at = policy.disabled_at
-        self._revocation_list.set_stored_revocations(policy.revoked)
+        self.revocation_list.set_stored_revocations(policy.revoked)
 
     async def reload_after_change(self, names: Collection[str]) -> None:
         """The change is stored, so its request must not fail if the database is lost now. The change feed repeats the read."""
@@ -206,7 +207,7 @@ class PolicyCache:
         if self.applications is None and self._learn_withdrawals is not None:
             policy = await self._executor(self._repository.read_policy, [])
             if not self.is_loaded():
-                self._revocation_list.set_stored_revocations(policy.revoked)
+                self.revocation_list.set_stored_revocations(policy.revoked)
         else:
             await self.ensure_loaded()
 

@@ -109,7 +109,8 @@ class CallerResolver:
             if self._borrows_server_name(peer):  # it may still use what needs no role: Prometheus reads the metrics
                 return Caller(f"certificate:{peer.name} (not ssod)", frozenset())
             # DNS names ignore case: a grant may have the name as in the certificate, or in lower case.
-            return Caller(f"certificate:{peer.name}", frozenset({f"certificate:{peer.name}", f"certificate:{peer.name.lower()}"}))
+            name = f"certificate:{peer.name}"
+            return Caller(name, frozenset({name, name.lower()}), peer.key)
         if peer.uid is None:
             return ANONYMOUS_CALLER
         known = self._callers.get(peer)

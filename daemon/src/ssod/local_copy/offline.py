@@ -10,6 +10,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.db.database import Database
 from ssod.db.records import ServerRecord
 from ssod.db.servers import read_servers
+from ssod.errors import DatabaseUnavailable
 from ssod.local_copy.copy import CopyFailed, LocalCopy
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.ha.ledger_sync import MAX_PLAIN_SERVERS_ASKED
@@ -51,6 +52,8 @@ class OfflineService(ServiceBase):
             self._may_lack_withdrawals = copy.is_database_lost or (self._may_lack_withdrawals and not node.is_attached)
             if copy.is_database_lost:
                 await self._list_servers()
+                if not self._policy.is_loaded() and copy.problem() is None:
+                    self._ask_at = float("-inf")  # this step opens the copy, and earlier requests may still be unanswered
                 if pulls := self._exchange_ledgers():
                     await asyncio.wait(pulls, timeout=LEDGER_WAIT_SECONDS)
             elif self._may_lack_withdrawals:
@@ -72,6 +75,9 @@ class OfflineService(ServiceBase):
         """
         if self._node.view.last_known is None:
             await self._node_sync.sync_if_stale()
+        if self._node.view.last_known is None:  # it does not know whom to ask
+            state = self._node.state
+            raise DatabaseUnavailable(state.database_error or "the SSO database has not answered", next_step=state.database_hint)
         self._ask_at = float("-inf")
         if not self._node.is_attached and (pulls := self._exchange_ledgers()):
             await asyncio.wait(pulls, timeout=RESTART_LEDGER_WAIT_SECONDS if is_restart else LEDGER_WAIT_SECONDS)
