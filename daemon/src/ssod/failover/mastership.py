@@ -10,7 +10,7 @@ from ssod.access.authorizer import NO_ROLE_REQUIRED, Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.ha.events import Deactivated
 from ssod.core.ha.hints import HINT_PROMOTE_AFTER_RESTORE, HINT_STOP_DUPLICATE_SERVER
-from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership, explain_unconfirmed
 from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Environment
 from ssod.errors import (
@@ -224,8 +224,9 @@ class MastershipService(ServiceBase):
                 raise MastershipUnconfirmed(self._node.settings.mandate.missing_reason(), next_step=HINT_USE_CLUSTER)
             left = deadline - self._node.clock.monotonic()
             if left <= 0:
+                state = self._node.state
                 raise MastershipUnconfirmed(
-                    f"the database names {self._node.state.server} as master, and it cannot act yet: {self._node.state.reason}",
+                    f"the database names {state.server} as master, and it cannot act yet: {explain_unconfirmed(state)}",
                     next_step="it starts to act as soon as it can; see `ssoctl status`",
                 )
             await asyncio.sleep(min(ACTIVATION_POLL_INTERVAL, left))  # the earlier master may step down at any moment

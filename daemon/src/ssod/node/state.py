@@ -18,7 +18,7 @@ from ssod.core.ha.events import (
     WakeKeyringWaiters,
 )
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.state import Attachment, Mastership, ServerHaState, is_attached_to_master, mastership_at
+from ssod.core.ha.state import Attachment, Mastership, ServerHaState, explain_unconfirmed, is_attached_to_master, mastership_at
 from ssod.core.ha.transitions import step_state_machine
 from ssod.db.signing.state import RightsState
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster, Unavailable
@@ -154,7 +154,7 @@ class Node:
             return
         if mastership is Mastership.UNCONFIRMED:
             raise MastershipUnconfirmed(
-                f"{state.server} is the master and cannot confirm it: {state.database_error or state.reason}",
+                f"{state.server} is the master and cannot confirm it: {explain_unconfirmed(state)}",
                 next_step=self.health.detached_hint,
             )
         if state.master == state.server:

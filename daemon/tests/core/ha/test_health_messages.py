@@ -141,6 +141,14 @@ ROWS = [
         "detached: this server is the master and cannot confirm it: no route; decrypting from cache, refusing to encrypt",
     ),
     Row(
+        "a master whose confirmation is late",
+        replace(PAUSED, database_error=None),
+        GOOD,
+        MastershipUnconfirmed,
+        "detached: this server is the master and cannot confirm it: the SSO database or this host is too slow;"
+        " decrypting from cache, refusing to encrypt",
+    ),
+    Row(
         "a master after a pause",
         PAUSED,
         GOOD,

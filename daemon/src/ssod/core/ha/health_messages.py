@@ -20,6 +20,7 @@ from ssod.core.ha.state import (
     Instant,
     Mastership,
     ServerHaState,
+    explain_unconfirmed,
     is_attached_to_master,
     is_awaiting_next_master,
     mastership_at,
@@ -84,7 +85,7 @@ def encrypt_refusal(
         return None
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
-            f"this server is the master and cannot confirm it: {state.database_error or state.reason}",
+            f"this server is the master and cannot confirm it: {explain_unconfirmed(state)}",
             next_step=hint_for_detached_server(state, facts),
         )
     decryption = "decryption continues from the cache" if decrypts else "this server cannot decrypt either"

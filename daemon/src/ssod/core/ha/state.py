@@ -128,6 +128,12 @@ def mastership_at(state: ServerHaState, now: float) -> Mastership:
     return state.mastership
 
 
+def explain_unconfirmed(state: ServerHaState) -> str:
+    """Why a server that the database names as the master does not act."""
+    is_late = state.mastership is Mastership.ACTIVE
+    return state.database_error or ("the SSO database or this host is too slow" if is_late else state.reason)
+
+
 def is_from_before_restore(epoch: int, newest_epoch: int) -> bool:
     """Whether `ssoctl database restore` has run between these two epochs."""
     return newest_epoch - epoch >= EPOCH_INCREASE_AFTER_RESTORE // 2  # the old database may have had further masters
