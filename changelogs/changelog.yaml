@@ -832,3 +832,395 @@ releases:
           name: password
           namespace: null
     release_date: '2026-12-30'
+  0.4.0:
+    changes:
+      breaking_changes:
+        - change_password - stops before it changes the target if the new value does
+          not fit into a delivery. Afterwards, it waits for up to two minutes, and
+          fails if a host has refused the value, or its unit does not work.
+        - change_password - with two accounts, it refuses if a host may read the value,
+          and does not answer or is not in the inventory. That host could be locked
+          out. ``sso_unchecked_hosts`` accepts it.
+        - client - if ``sso_deliveries`` is not set, its earlier entries stay, with
+          a warning. Write ``[]`` to remove them.
+        - client - if a new or changed entry of ``sso_deliveries`` fails on the host,
+          the host gets its earlier entries back. The failed one held back the other
+          files of its unit.
+        - clients - ``ssod.client``, ``ssoctl``, the lookups and the deliveries refuse
+          a configuration that is older than one that they have got, with ``outdated``,
+          until somebody has decided about the restore.
+        - deliveries - a file stays old if another file of its unit with the same
+          configuration fails, because the unit would get a mixture.
+        - deliveries - a restart waits until no file has changed for 3 s, and the
+          state is ``pending`` during the watch. ``deliver status --wait`` includes
+          it.
+        - deliveries - these are refused, because the program would misread them or
+          not start - a password with a colon in a ``.pgpass``, lines that leave a
+          block in a YAML file, and a credential that is too large for systemd.
+        - deliveries - with ``restart``, an edited file is put back only once for
+          each value. After that it stays ``modified`` until ``ssoctl deliver retry``.
+        - site - refuses a new file in the ``RuntimeDirectory=`` of its unit, a restart
+          that the unit refuses, and a new credential for a timer, a target or a path.
+          This includes those of a rebuilt host.
+        - ssoctl - ``--format dotenv`` refuses a value that begins with a space and
+          ``#``, ``\$`` in double quotes, and ``\\`` in single quotes. It stored another
+          value than systemd and Docker Compose read. Other lines that they read differently
+          get a warning.
+        - ssoctl - ``database repair --newer-rows restore`` ends with 1 if it has
+          left a row out.
+        - ssoctl - ``database repair`` without ``--newer-rows`` no longer makes programs
+          go back to older values while a local copy has newer ones. Neither does
+          a promotion. Add ``--newer-rows keep`` for that. The route has no default
+          for ``newer_rows`` either.
+        - ssod - an application that only the local copies have can be read, but not
+          changed or listed, until you decide.
+        - ssod - until you have decided about lost configurations, the removal of
+          a running server is refused, because that destroys its local copy.
+        - ssod - while a local copy has a newer row, these are refused with ``row-not-trusted``
+          until ``--newer-rows restore`` or ``discard``, because they would hide it
+          - a merge, a new date, ``generate``, ``if_version`` of the older row, each
+          step of a pending value, ``destroy``, deleting the application without its
+          data, and creating an application with that name. So are a rollback and
+          an undelete until any decision, and reading a lost grant.
+      bugfixes:
+        - change_password - asks each host that may read the value, even without ``sso_deliveries``.
+        - client - ``sso_control_dir`` may use ``inventory_dir`` although the clients
+          come from a second inventory.
+        - client - keeps a server that is still enrolled, even if the inventory lacks
+          it.
+        - cluster - a slow login no longer counts as a difference between the members'
+          clocks.
+        - cluster_configuration - warns if it replaces a resource that somebody has
+          stopped or made unmanaged.
+        - database_cluster - a restart for new settings keeps your bans, and PostgreSQL
+          no longer runs in Ansible's session afterwards.
+        - database_cluster - refuses a new ``sso_database_port``. Such a run had every
+          member fenced.
+        - database_cluster - tables in the database ``postgres``, and databases in
+          a tablespace, count as data and are not replaced by a copy.
+        - database_cluster - the database's address no longer stays on the old primary
+          after ``crm_resource --refresh``.
+        - deliveries - a configuration that the servers refuse no longer holds up
+          the others of its application.
+        - deliveries - a file keeps its SELinux label and its ACL.
+        - deliveries - a hung command holds up only its own unit, and retries back
+          off.
+        - deliveries - a restart kills no running job of ``Type=oneshot``, and is
+          not refused by ``StartLimitBurst=``. A reload waits for the end of a start.
+        - deliveries - a unit that crashes again and again is ``unit-failed``. A unit
+          that a person has stopped stays stopped, whatever its exit code was.
+        - deliveries - accept an ``owner`` and a ``group`` that are numbers, even
+          if the host does not know them.
+        - deliveries - an expired certificate is named as the cause.
+        - deliveries - files directly in ``/root`` can be written, and directories
+          below ``/run`` are made at each boot.
+        - deliveries - refuse two entries that reach one file through a link.
+        - deliveries - the credential of an instance no longer hides that of its template.
+        - deliveries - the time to read a template grows linearly with the placeholders
+          on one line.
+        - master_secret_backup - ``--diff`` shows why a backup is made, and changes
+          of its reminder, recipients, key ids, mode and owner.
+        - master_secret_backup - a task and the role ``master``, or two tasks with
+          different files, no longer replace their backups in every run. A current
+          and intact backup on the same host stays the recorded one, unless you set
+          ``primary``.
+        - modules - the examples work as they are written, and fit each other. They
+          named a user, fields, servers and an epoch that did not exist, lacked ``become``,
+          and rotated the master secret without a backup.
+        - monitoring - ``SsoRolledBack`` also fires if the database has lost only
+          configurations or rights.
+        - playbooks - an enrolled server that the inventory lacks keeps its login
+          to PostgreSQL, and its place in the list of keys.
+        - playbooks - fail, and name the likely cause, if the inventory has no host
+          for the work, or if ``--tags`` leaves no task. All playbooks but ``site.yml``
+          also fail if ``--limit`` leaves no host for a necessary part of the work.
+          Such runs used to end with exit code 0.
+        - playbooks - name a missing or misspelt required variable before connecting
+          to a host. If ``-i`` names ``hosts.yml`` alone, name its folder.
+        - playbooks - no longer check your own variable because another playbook uses
+          its name, such as ``sso_test`` or ``sso_config``.
+        - playbooks - those that change the servers name the clients that they have
+          not updated.
+        - playbooks and lookups - refuse an ansible-core older than 2.19, and say
+          how to get a newer one. With an older one, the lookups turned a secret that
+          looks like JSON into a dictionary.
+        - playbooks, master_secret_restore - after a wrong passphrase, name the files
+          that were used, and the reminder of the backup.
+        - promote_master - a second run removes the preference that an interrupted
+          one has left, and the status reports it. It kept the cluster from replacing
+          an unfit master for ten minutes.
+        - promote_master - refuses before it moves anything if the cluster is in maintenance,
+          a ban is left, or the member could not take over.
+        - promote_master.yml - a restore during a promotion no longer brings pruned
+          secrets back. ``master_secret_restore`` has the option ``keep_prunes``.
+        - promote_master.yml - restore a secret that the new master lacks after a
+          rollback of the database. The run ignored the backups and ``sso_restore_file``.
+        - promote_master.yml - the loser of two simultaneous runs no longer overrules
+          the winner, and names it. A late answer of the old master no longer leaves
+          the environment without a master.
+        - remove_client and remove_server - name each server that has not confirmed
+          the removal. It could go on serving the host.
+        - remove_server - says that the delivered files and credentials stay on the
+          host.
+        - remove_server - wipes a server whose state directory is a mount point, and
+          does not report a failed wipe as done.
+        - remove_server - wipes the server and rotates the secret even if ssh to the
+          only host of the database fails.
+        - restore_database - in the topology ``cluster``, the servers get the new
+          address of the database even if a host of the cluster is down. They went
+          on serving old values. The run fails if a server that answers does not reach
+          the database.
+        - restore_database - the report names a server that did not answer, and may
+          have newer values.
+        - restore_database - works between the removal of a member and the arrival
+          of its successor. It refuses an inventory that lacks a member of the cluster,
+          which it used to revoke if that member was off.
+        - role server - a directory for snapshots on a stale or hanging mount no longer
+          keeps ``ssod`` from starting. On a host with such directories, the unit
+          no longer has ``ProtectSystem=strict``.
+        - samples - the configuration for nginx misread a password with a dollar sign.
+        - site - a new member of a database cluster gets a copy from the primary.
+          The run no longer hangs there.
+        - site - fails if a member of the cluster could not take over.
+        - site - refuses to change a cluster without a quorum, or to drop a member
+          that runs or may only be off. That could split the cluster.
+        - site - restarts a plain server that was off while the database moved. The
+          run was refused, as if the master were lost.
+        - site.yml - keep the master, and a standby that follows no master, if the
+          inventory lists it as a plain server. Repair a master that an earlier run
+          has configured so.
+        - site.yml - no longer fails with a wrong cause if one of two members is on
+          standby.
+        - site.yml - refuse a sealing with which systemd cannot start ``ssod``, such
+          as a missing group of a token, before a running server gets it.
+        - site.yml - refuse before any change a new standby while there is no master,
+          a new first host in ``sso_database``, and an inventory without the master.
+        - snapshots - a database that was put back and lacks only changes of values
+          now counts as a loss, so the good snapshot is kept. A standby that was off
+          notices this too, in a place that it shares with the earlier master.
+        - snapshots - a directory no longer counts as saved while its file system
+          from ``/etc/fstab`` or a mount unit is not mounted.
+        - snapshots - a file system that reports no size no longer counts as full.
+        - snapshots - a large store no longer leaves a change unsaved for more than
+          five minutes, while a snapshot takes less than 90 s.
+        - ssoctl - ``config get`` fails if all values of the configuration have vanished
+          from the database.
+        - ssoctl - ``mapping destroy`` names the other versions with the same password,
+          as ``config destroy`` does.
+        - ssoctl - ``master candidates`` no longer says that a member of a cluster
+          does not take over by itself.
+        - ssoctl - a long value in a ``.env`` file no longer exhausts the memory,
+          and an error names at most 20 lines.
+        - ssoctl - accepts an hour with a zone again, such as ``2024-03-05T10+01:00``.
+        - ssoctl - names a key that ansible-vault or a passphrase has encrypted, instead
+          of ``PEM lib``.
+        - ssod - ``GET /v1/changes`` accepts seconds since 1970 in ``since`` again.
+          It still refuses a number that looks like a date.
+        - ssod - ``application rollback`` leaves pending values alone.
+        - ssod - a certificate inside JSON, and a ``TRUSTED CERTIFICATE``, get their
+          date when the configuration is next written.
+        - ssod - a change that waited for a locked table could keep the master from
+          confirming its mastership.
+        - ssod - a connection that PostgreSQL refuses for its limit no longer makes
+          the server close its other connections.
+        - ssod - a crash of a PostgreSQL with ``synchronous_commit = off`` no longer
+          loses confirmed writes.
+        - ssod - a master that cannot serve is replaced even if the database's clock
+          has gone back since it became the master.
+        - ssod - a master with ``may_become_master = false`` does not act, and says
+          why. Servers pause if polls of the master, or connections for notifications,
+          keep ending at once.
+        - ssod - a promotion after a rollback no longer fails if another server reports
+          a higher epoch meanwhile.
+        - ssod - a prune waits until each server has re-encrypted the rows that only
+          its local copy has.
+        - ssod - a redemption no longer deletes all used tickets at once, which could
+          lock SQLite for seconds.
+        - ssod - a request no longer ends with 500 after somebody has changed the
+          type of a column in PostgreSQL.
+        - ssod - a server that has missed a restore refuses the old database if its
+          host comes back. It accepted writes there, and could become its master,
+          which stopped all other servers. No standby takes over by itself in a database
+          from before ``restore_database.yml``.
+        - ssod - a server that was off asks the master or the others for withdrawn
+          rights before it gives out a value.
+        - ssod - a standby that restarts no longer lets local callers wait for a dead
+          master.
+        - ssod - a write no longer reports success if somebody has cancelled its wait
+          for a synchronous replica.
+        - ssod - a write, or the deletion of an application, no longer erases newer
+          values from the local copies before you have decided.
+        - ssod - a write-back keeps a row's time and notes, destroys again what was
+          destroyed, and brings back an application that was created again.
+        - ssod - activating a password no longer erases its only second copy on a
+          plain server.
+        - ssod - adopting rights or a rotation right after a large import no longer
+          times out, or delays the master's heartbeat.
+        - ssod - after a restore, ``rollback`` no longer makes a destroyed version
+          current.
+        - ssod - after a write that changes nothing, the same server no longer answers
+          with an older version from its cache.
+        - ssod - the sealed cache of a former standby does not replace a copy that
+          has a secret which the master lacks.
+        - ssod - while commits of the database were slow, polls could keep a promoted
+          or restarted master from acting.
+        - ssod - without the database, removing one user no longer stops the application
+          for the others.
+        - status - shows the deliveries that a host has, whatever its variables are,
+          and names a client whose list of servers is old.
+        - status - shows the environment even if the first server cannot reach the
+          database.
+      major_changes:
+        - deliveries - the files of one unit change together. The service then watches
+          the unit for ``settle``, and brings the old files back if it fails. The
+          new state is ``reverted``. ``revert`` turns this off, and ``ssoctl deliver
+          retry`` tries again. ``check`` tests the files in their real places.
+        - delivery - this new module lets a role keep its own files and credentials
+          current, beside those of other roles and of ``sso_deliveries``.
+        - exposure - this new playbook lists what a host or a person may read and
+          has read, and which of those values are still current. ``remove_client.yml``
+          ends with that list. ``ssoctl audit summary`` reads the log of one server.
+        - lookups and deliveries - with ``sso_mock_values``, a role can be tested
+          without a server.
+        - ssod - ``ssod --dev`` starts a server for development, without root. ``scripts/demo
+          local`` shows the main job with three of them.
+      minor_changes:
+        - application - ``add_users`` and ``remove_users`` leave the other users alone.
+          A warning names the certificates that ``users`` removes, and a principal
+          with a ``*``.
+        - client - a run names each delivery that it removes, a misspelt variable,
+          and the old certificate of a rebuilt host. An unchanged client takes fewer
+          tasks.
+        - clients - all readers prefer a server that has its database. Configurations
+          have a ``rank``, and answers without the database have the header ``holdfast-provisional``.
+        - cluster - a member that boots starts Pacemaker only with a quorum, and not
+          at all if it was removed meanwhile.
+        - deliveries - metrics for node_exporter in ``sso_client_metrics_directory``,
+          three alerts, and a warning 30 days before the certificate ends.
+        - deliveries - the escapes ``pgpass``, ``properties``, ``nginx``, ``indent``
+          and ``base64decode``, and warnings for values that may be misread.
+        - import_variables - takes dictionaries, lists, numbers, booleans, and values
+          that differ between hosts.
+        - issue_certificate - also writes a ``client.toml``. Its relative paths begin
+          at its folder, so the folder can move.
+        - lookups - take less time in each task, if Python may write bytecode into
+          the collection's folder.
+        - lookups - work with ansible-core 2.16 and 2.18, and keep a value that looks
+          like JSON as text.
+        - master_secret_backup - the option ``primary`` says that this backup must
+          be the recorded one.
+        - promote_master.yml - promote a plain server in the topology ``standby_promotion``.
+          The run first makes it a standby.
+        - rebuild_cluster - this new playbook forms a new cluster from the last member,
+          if most are gone for good. It refuses while the lost members could still
+          fence that member.
+        - remove_server - takes a member out of a cluster that Holdfast manages, without
+          fencing. ``site.yml`` adds the new one.
+        - server_info - also return ``standbys`` and ``takeovers``.
+        - site.yml and status.yml - with ``-e sso_strict=true``, fail whenever something
+          needs attention. Without it, the exit codes stay as they are.
+        - ssoctl - ``config edit`` opens the values of a configuration in an editor.
+        - ssod - ``undelete`` keeps the version's ``updated_at``.
+        - ssod - a plain server seals its keyring at a reload or a stop if ``may_become_master``
+          has become true.
+        - ssod - after a restore or a failover of the database, servers go on serving
+          the newer configurations and applications from their local copies.
+        - ssod - keeps a configuration that it has written in its cache, so the first
+          read and the next write are faster.
+        - ssod - keeps up to three more connections to PostgreSQL while it writes,
+          instead of opening new ones all the time.
+        - ssod - the local copy has the format 2. An upgrade converts the file, and
+          keeps the rows that only it has.
+        - status and ssoctl - ``status.yml``, ``ssoctl status`` and ``ssoctl check-health``
+          warn if the cluster would not fail over.
+      release_summary: "Any server can become the master, no program goes back to\
+        \ an older value unless a person decides so, and a delivery takes no working\n\
+        service down.\n\n**With 0.3.0, these people could read values that were not\
+        \ theirs.** If a case applies to you, change the values:\n\n- The users of\
+        \ a new application could read the values of a deleted one with the same name.\
+        \ This needed a server that had been cut off from\n  the database, or ``ssoctl\
+        \ database repair --newer-rows restore``.\n- A removed user could read again\
+        \ after a second restore of the database. Check the users of your applications\
+        \ if you have restored twice.\n- Users who were added after a field was removed\
+        \ could read its values, if a repair had written them back.\n- If you have\
+        \ followed the guide for ansible-vault, staging can read the values of production.\
+        \ Give each its own application.\n- Root on a host could read the passphrase\
+        \ and the backup of an interrupted run, in ``/run`` or ``/dev/shm``, until\
+        \ the next run or boot.\n- A removed server that was once a client could still\
+        \ read with that key. Run ``remove_client.yml`` for it.\n- A revoked certificate\
+        \ could read if its request reached a server just as that server first read\
+        \ the database.\n- A former standby kept a sealed copy of the keyring. The\
+        \ upgrade destroys it. Rotate the master secret if such a disk has left your\
+        \ control.\n\nKnow this too before you upgrade:\n\n- **A delivery now goes\
+        \ back to its old files if its unit fails.** For a unit that ends or restarts\
+        \ by design, set ``revert: false``.\n- **A playbook fails if it has no host\
+        \ for its work.** Such runs ended with 0.\n- After a restore of the database,\
+        \ programs keep the newer values until you run ``ssoctl database repair --newer-rows``.\n\
+        \nTo upgrade:\n\n1. Run ``ssoctl snapshot create`` on the master.\n2. Install\
+        \ 0.4.0 on the control node. Run ``site.yml --check``, and then ``site.yml``\
+        \ with all servers and clients.\n\n``docs/operations/porting.md`` has the\
+        \ details, and the way back.\n"
+      security_fixes:
+        - docs - the guide for ansible-vault put staging and production into one application.
+          Each of its users can read all its configurations.
+        - playbooks - a host removes the passphrase, identity, shares and backup of
+          an interrupted run after three minutes. It removes the credentials of rclone
+          and the files of ``import_original.yml`` after about ten. They stayed in
+          ``/run`` and ``/dev/shm`` until the next run or boot.
+        - remove_server - also revokes and wipes the key that the server had as a
+          client. That key kept its rights.
+        - ssod - a revoked certificate kept its rights in an application for a request
+          that arrived before a starting server had read the rights.
+        - ssod - a second restore could bring back a removed user, and a second repair
+          could make a destroyed password current.
+        - ssod - a server could give the values of a deleted application to the users
+          of a new one with its name, after it had been cut off from the database,
+          or after ``database repair --newer-rows restore``. If you have used a name
+          again for another team, change the earlier values.
+        - ssod - a standby that has become a plain server destroys its sealed copy
+          of the keyring.
+        - ssod - a standby whose local copy has ended no longer lends the keyring.
+        - ssod - a web site could start or release a snapshot through a browser that
+          has an administrator's certificate.
+        - ssod - a write-back gave the values of a removed field to users who were
+          added later.
+    fragments:
+      - cluster-members.yml
+      - deliveries.yml
+      - examples.yml
+      - fleet.yml
+      - guard.yml
+      - laptop.yml
+      - locked-table.yml
+      - promote-any-server.yml
+      - release.yml
+      - restores.yml
+      - several-backups.yml
+      - small-repairs.yml
+      - strict.yml
+      - writes.yml
+    modules:
+      - description: 'Private: check that a backup has every master secret that a
+          server needs.'
+        name: _backup_check
+        namespace: ''
+      - description: 'Private: report what a host knows of its Pacemaker cluster.'
+        name: _cluster_info
+        namespace: ''
+      - description: 'Private: install the deliveries of a host.'
+        name: _deliveries
+        namespace: ''
+      - description: 'Private: list what a principal may read, and has read.'
+        name: _exposure
+        namespace: ''
+      - description: 'Private: refuse a run that lacks hosts or variables.'
+        name: _guard
+        namespace: ''
+      - description: 'Private: write deliveries with test values.'
+        name: _mock_deliveries
+        namespace: ''
+      - description: Keep a file or a systemd credential current with values from
+          Holdfast.
+        name: delivery
+        namespace: ''
+    release_date: '2027-01-02'
