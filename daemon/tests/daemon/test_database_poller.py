@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from sqlalchemy import create_engine
 
 from ssod.core.ha.state import Mastership
 from ssod.daemon.pollers import DB_POLL_INTERVAL_LISTENING, DB_POLL_INTERVAL_MASTER, DatabasePoller
+from ssod.db.database import Database
 
 
 class PollerHarness:
@@ -20,11 +26,12 @@ class PollerHarness:
             is_attached=True, mastership=Mastership.PASSIVE, settings=SimpleNamespace(may_become_master=True), state=state
         )
         self.retargeted = asyncio.Event()
+        self.database = Database(create_engine("sqlite://"))
         parts: list[Any] = [
             SimpleNamespace(node=self.node, node_sync=SimpleNamespace(sync=self.sync)),
             None,
             SimpleNamespace(switch_if_master_changed=self.retargeted.set),
-            SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),
+            self.database,
             SimpleNamespace(environment_changed=asyncio.Event(), set_database_reachable=lambda reachable: None, is_listening=True),
         ]
         self.poller = DatabasePoller(*parts)
@@ -53,6 +60,30 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
         assert not done
         own.set()
         await second
+
+    asyncio.run(scenario())
+
+
+@pytest.mark.parametrize("is_in_database", [True, False])
+def test_overtaken_read_closes_connections_only_if_it_waits_for_the_database(
+    is_in_database: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """After a restore, a read also asks other servers. A promotion may be using the connections meanwhile."""
+
+    async def scenario() -> None:
+        server, close = PollerHarness(refresh_interval=0), Mock()
+        server.node.state.database_error = "it was being restored"
+        monkeypatch.setattr(server.database, "close_connections", close)
+        monkeypatch.setattr(server.database, "replace_connections", lambda: None)
+        with server.database.transaction():
+            pass  # an ended one does not count
+        with server.database.transaction() if is_in_database else nullcontext():
+            polling = asyncio.create_task(server.poller.poll())
+            await server.reads.get()
+            (await server.reads.get()).set()
+            await polling
+        server.database.dispose()
+        assert close.called == is_in_database
 
     asyncio.run(scenario())
 

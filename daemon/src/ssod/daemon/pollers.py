@@ -97,7 +97,9 @@ class DatabasePoller:
             ended = {read: self._reads.pop(read) for read in done}
             answered = [started for read, started in ended.items() if read.result() is not None]
             if answered:
-                if any(started < max(answered) for started in self._reads.values()):
+                # An overtaken read may only be waiting for another server, or for the disk.
+                is_overtaken = any(started < max(answered) for started in self._reads.values())
+                if is_overtaken and self._database.has_open_transaction(before=max(answered)):
                     # Close older connections: their reads hang, and will never get an answer.
                     self._database.close_connections(before=max(answered))
                 return True

@@ -67,6 +67,7 @@ class Database:
         self._subscribers: list[Callable[[TransactionChanges], object]] = []
         self._connections = DbConnectionRegistry()
         self._lost_at: float | None = None
+        self._transaction_starts: dict[object, float] = {}
         self._own_environments: Callable[[], frozenset[str]] = frozenset
         # After an error or a new connection, this may be another database than before.
         self._may_be_replaced = True
@@ -196,6 +197,7 @@ class Database:
     @contextmanager
     def transaction_on(self, engine: Engine) -> Iterator[SigningConnection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
+        self._transaction_starts[token := object()] = time.monotonic()
         try:
             announced, signer, is_committing = TransactionChanges(), self.new_signer(), False
             try:
@@ -223,9 +225,7 @@ class Database:
                     signer.commit_withdrawals()
                 raise
             finally:
-                if announced.changes:
-                    for subscriber in self._subscribers:
-                        subscriber(announced)
+                self._tell_subscribers(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
             raise DuplicateRow("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
@@ -234,6 +234,17 @@ class Database:
             ) from None
         except SQLAlchemyError as error:
             raise self._handle_failure(error) from None
+        finally:
+            del self._transaction_starts[token]
+
+    def _tell_subscribers(self, announced: TransactionChanges) -> None:
+        if announced.changes:
+            for subscriber in self._subscribers:
+                subscriber(announced)
+
+    def has_open_transaction(self, before: float) -> bool:
+        """Whether one that began before this time of the monotonic clock is still running."""
+        return any(started < before for started in self._transaction_starts.copy().values())
 
     def _handle_failure(self, error: SQLAlchemyError) -> SsodError:
         if has_outdated_plan(error):

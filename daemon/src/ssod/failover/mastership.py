@@ -257,7 +257,7 @@ class MastershipService(ServiceBase):
 
     async def _database_problems(self, environment: Environment | None) -> list[str]:
         if environment is None:
-            return [f"the SSO database cannot be reached: {self._node.state.database_error}"]
+            return [f"the SSO database cannot be reached: {self._node.state.database_error or 'a read has just failed'}"]
         try:
             return [] if await self._executor(self._repository.is_writable) else ["the SSO database is read-only"]
         except DatabaseUnavailable as error:
