@@ -1064,6 +1064,8 @@ releases:
           has a secret which the master lacks.
         - ssod - while commits of the database were slow, polls could keep a promoted
           or restarted master from acting.
+        - ssod - while it waited for another server, a poll could close working connections
+          to the database, and so fail a promotion.
         - ssod - without the database, removing one user no longer stops the application
           for the others.
         - status - shows the deliveries that a host has, whatever its variables are,
