@@ -225,7 +225,7 @@ class Database:
                     signer.commit_withdrawals()
                 raise
             finally:
-                self._tell_subscribers(announced)
+                self._notify_subscribers(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
             raise DuplicateRow("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
@@ -237,7 +237,7 @@ class Database:
         finally:
             del self._transaction_starts[token]
 
-    def _tell_subscribers(self, announced: TransactionChanges) -> None:
+    def _notify_subscribers(self, announced: TransactionChanges) -> None:
         if announced.changes:
             for subscriber in self._subscribers:
                 subscriber(announced)
