@@ -18,7 +18,7 @@ from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
 from ssod.core.access import RoleGrants
-from ssod.db.records import AccessPolicy, Application
+from ssod.db.records import AccessPolicy, Application, Revocation
 from ssod.errors import ApplicationNotFound
 
 T = TypeVar("T")
@@ -110,5 +110,17 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         assert policy.cached_application("app") is None
         await end(*earlier)
         assert policy.cached_application("app") is None
+
+    run(scenario)
+
+
+def test_revocation_with_an_empty_key_does_not_apply_to_unix_users(run: Run) -> None:
+    """Only an edit of the database can store one."""
+
+    async def scenario(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        now = m1.node.utc_now()
+        m1.revocation_list.set_stored_revocations([Revocation(key="", serial="1", name="job", revoked_at=now, expires_at=now)])
+        assert m1.authorizer.has_right(ADMIN.caller, "manage master", None)
 
     run(scenario)

@@ -75,7 +75,8 @@ class Authorizer:
         return permit
 
     def _refuse(self, right: str, caller: Caller, subject: str = "") -> None:
-        self._policy.revocation_list.reject_revoked_certificate(caller.certificate_key)
+        if caller.certificate_key is not None:
+            self._policy.revocation_list.reject_revoked_certificate(caller.certificate_key)
         if effective_roles(caller, self._policy.unchecked_grants) & ROLES_BY_RIGHT[right]:
             raise self._policy.missing_secret_error()
         require_right(right, caller, frozenset(), subject)

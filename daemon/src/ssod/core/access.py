@@ -78,7 +78,7 @@ class Caller(msgspec.Struct, frozen=True, cache_hash=True):
 
     name: str
     principals: frozenset[str]
-    certificate_key: str = ""  # the hash by which its certificate can be revoked
+    certificate_key: str | None = None  # the hash by which its certificate can be revoked
 
 
 class RoleGrants(msgspec.Struct, frozen=True, cache_hash=True):
