@@ -69,6 +69,7 @@ SPEC: dict[str, t.Any] = {
     "user": {"type": "str", "default": "ssod"},
     "fstab": {"type": "path", "default": "/etc/fstab"},
 }
+PACKAGED_UNIT_DIRECTORIES = (pathlib.Path("/usr/local/lib/systemd/system"), pathlib.Path("/usr/lib/systemd/system"))
 
 
 def read_mount_points(fstab: str) -> list[str]:
@@ -80,10 +81,16 @@ def read_mount_points(fstab: str) -> list[str]:
     return [point for point in points if point.startswith("/")]
 
 
+def is_enabled(link: pathlib.Path, units: pathlib.Path) -> bool:
+    """systemd finds the unit by its name, even if the link dangles. A link to /dev/null masks it."""
+    files = (link, *(each / link.name for each in (units, *PACKAGED_UNIT_DIRECTORIES)))
+    return any(map(os.path.exists, files)) and os.path.realpath(units / link.name) != os.devnull
+
+
 def read_enabled_mount_units(units: pathlib.Path) -> list[str]:
-    """A unit's name is its escaped mount point. A link to /dev/null masks it."""
+    """A unit's name is its escaped mount point."""
     links = [link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount")]
-    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in links if link.exists() and os.path.realpath(units / link.name) != os.devnull]
+    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in links if is_enabled(link, units)]
     return [os.path.join("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name))) for name in names]
 
 

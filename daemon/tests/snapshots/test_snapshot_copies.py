@@ -289,6 +289,14 @@ def test_directory_is_refused_while_its_enabled_mount_unit_is_not_active(tmp_pat
     require_mounted(place, tmp_path)
 
 
+def test_mount_unit_stays_enabled_when_its_file_has_moved(tmp_path: Path) -> None:
+    (wanted := tmp_path / "systemd/system/remote-fs.target.wants").mkdir(parents=True)
+    (unit := wanted.parent / "holdfast-nas.mount").touch()
+    (wanted / unit.name).symlink_to(tmp_path / "former" / unit.name)
+    with pytest.raises(OSError, match="/holdfast/nas is not mounted"):
+        require_mounted(Path("/holdfast/nas/snapshots"), tmp_path)
+
+
 def test_mount_point_in_fstab_may_be_a_link(tmp_path: Path) -> None:
     (tmp_path / "fstab").write_text(f"nas:/ {tmp_path}/nas nfs\nproc {tmp_path}/proc proc\n")
     (tmp_path / "nas").symlink_to("real")

@@ -20,6 +20,7 @@ from ssod.system.disk import sync_name, sync_path
 # No snapshot is written that would leave less free space than this share of the disk, or than MAX_RESERVED_BYTES.
 RESERVED_SHARE = 0.1
 MAX_RESERVED_BYTES = 1 << 30
+PACKAGED_UNIT_DIRECTORIES = (Path("/usr/local/lib/systemd/system"), Path("/usr/lib/systemd/system"))
 
 
 def require_mounted(path: Path, etc: Path = Path("/etc")) -> None:
@@ -40,11 +41,16 @@ def _read_mount_points(table: Path) -> set[Path]:
 
 
 def _read_enabled_mount_units(units: Path) -> set[Path]:
-    """A unit's name is its escaped mount point. Its file may be readable only for root. A link to /dev/null masks it."""
+    """A unit's name is its escaped mount point."""
     links = (link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount"))
-    enabled = (link for link in links if os.path.exists(link) and os.path.realpath(units / link.name) != os.devnull)
-    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in enabled)
+    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in links if _is_enabled(link, units))
     return {Path("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), each))) for each in names}
+
+
+def _is_enabled(link: Path, units: Path) -> bool:
+    """systemd finds the unit by its name, even if the link dangles. The file may be readable only for root. /dev/null masks it."""
+    files = (link, *(each / link.name for each in (units, *PACKAGED_UNIT_DIRECTORIES)))
+    return any(map(os.path.exists, files)) and os.path.realpath(units / link.name) != os.devnull
 
 
 class Directory:

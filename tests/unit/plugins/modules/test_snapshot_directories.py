@@ -85,13 +85,14 @@ def test_a_mount_point_without_its_file_system_is_left_alone(parent: pathlib.Pat
     assert ((parent / "my nas").owner(), list((parent / "my nas").iterdir())) == ("root", [])
 
 
-def test_the_mount_point_of_an_enabled_unit_is_left_alone(parent: pathlib.Path) -> None:
+@pytest.mark.parametrize("linked_to", ["systemd/system", "former"])
+def test_the_mount_point_of_an_enabled_unit_is_left_alone(parent: pathlib.Path, linked_to: str) -> None:
     point, units = parent / "my-nas", parent / "systemd/system"
     units.mkdir(parents=True)
     name = subprocess.check_output(["systemd-escape", "--path", "--suffix=mount", point], text=True).strip()
     (units / name).touch()
     (units / "remote-fs.target.wants").mkdir()
-    (units / "remote-fs.target.wants" / name).symlink_to(units / name)
+    (units / "remote-fs.target.wants" / name).symlink_to(parent / linked_to / name)
     assert f"{point} is not mounted" in prepare(parent, point.name).output
     assert not point.exists()
     (units / name).unlink()
