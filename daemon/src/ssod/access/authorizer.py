@@ -17,6 +17,7 @@ from ssod.errors import ApplicationDisabled, AuditUnavailable, DatabaseUnavailab
 # In place of a right: the action needs no role. The caller is an enrolled server, a unit with a grant, or ssod itself, or the
 # action is open to everybody.
 NO_ROLE_REQUIRED: Final = None
+NOT_LOADED_NEXT_STEP = "this server has not reached the SSO database yet: `ssoctl status` on its host says what to do"
 
 
 class Permit:
@@ -79,6 +80,8 @@ class Authorizer:
             self._policy.revocation_list.reject_revoked_certificate(caller.certificate_key)
         if effective_roles(caller, self._policy.unchecked_grants) & ROLES_BY_RIGHT[right]:
             raise self._policy.missing_secret_error()
+        if not self._policy.is_loaded():
+            raise DatabaseUnavailable(f"the roles of {caller.name} cannot be known yet", next_step=NOT_LOADED_NEXT_STEP)
         require_right(right, caller, frozenset(), subject)
 
     def has_right(self, caller: Caller, right: str, application: Application | None) -> bool:
@@ -120,7 +123,7 @@ class Authorizer:
         if self._policy.applications is None and caller.name.startswith("certificate:"):
             raise DatabaseUnavailable(
                 f"whether the certificate of {caller.name.partition(':')[2]} is revoked cannot be known yet",
-                next_step="this server has not reached the SSO database yet: `ssoctl status` on its host says what to do",
+                next_step=NOT_LOADED_NEXT_STEP,
             )
         return effective_roles(caller, self._policy.grants)
 
