@@ -1042,8 +1042,8 @@ releases:
           host comes back. It accepted writes there, and could become its master,
           which stopped all other servers. No standby takes over by itself in a database
           from before ``restore_database.yml``.
-        - ssod - a server that was off asks the master or the others for withdrawn
-          rights before it gives out a value.
+        - ssod - a server that has not read the rights yet answers 503, and not 403,
+          to a local caller whose role may be in the database.
         - ssod - a standby that restarts no longer lets local callers wait for a dead
           master.
         - ssod - a write no longer reports success if somebody has cancelled its wait
@@ -1151,7 +1151,8 @@ releases:
         \ the next run or boot.\n- A removed server that was once a client could still\
         \ read with that key. Run ``remove_client.yml`` for it.\n- A revoked certificate\
         \ could read if its request reached a server just as that server first read\
-        \ the database.\n- A former standby kept a sealed copy of the keyring. The\
+        \ the database.\n- After a restore of the database, a server that had been\
+        \ off served removed users, and gave the keyring to a removed standby.\n- A former standby kept a sealed copy of the keyring. The\
         \ upgrade destroys it. Rotate the master secret if such a disk has left your\
         \ control.\n\nKnow this too before you upgrade:\n\n- **A delivery now goes\
         \ back to its old files if its unit fails.** For a unit that ends or restarts\
@@ -1179,6 +1180,10 @@ releases:
           of a new one with its name, after it had been cut off from the database,
           or after ``database repair --newer-rows restore``. If you have used a name
           again for another team, change the earlier values.
+        - ssod - a server that had missed a withdrawal still granted the right if it
+          started with a restored database. A standby also gave the keyring to a removed
+          one. Servers now ask the others first, even if that database lacks their
+          enrolment.
         - ssod - a standby that has become a plain server destroys its sealed copy
           of the keyring.
         - ssod - a standby whose local copy has ended no longer lends the keyring.
@@ -1225,4 +1230,4 @@ releases:
           Holdfast.
         name: delivery
         namespace: ''
-    release_date: '2027-01-02'
+    release_date: '2027-01-03'

@@ -157,10 +157,9 @@ def removed_server(scene: Scene, change_record: Callable[[Sql, dict[str, str]], 
     name = enrol(scene)
     old = scene.rows("server", name=name)
     scene.m1.ok("DELETE", f"/v1/servers/{name}")
-    body = {"digest": "", "held_key_ids": [], "wants_secrets": True, "call_back": False}
     return Edit(
         lambda sql: (sql.put_back(old), change_record(sql, {"subject": name})),
-        lambda server: scene.call(server, name, "POST", "/v1/peer/ledger", body)[0] == 200,
+        lambda server: scene.call(server, name, "POST", "/v1/peer/look", {"selftest": False})[0] == 200,
         f"the removal of server {name}",
     )
 

@@ -134,7 +134,8 @@ file = "{self.audit}"
     def configure(self, section: str, lines: str) -> None:
         """Replace the section with this name, from the next start on."""
         before, _, rest = self.config.read_text().partition(f"[{section}]\n")
-        self.config.write_text(f"{before}[{section}]\n{lines}\n[{rest.partition('[')[2]}")
+        after = rest.partition("\n[")[2]
+        self.config.write_text(f"{before}[{section}]\n{lines}\n[{after}")
 
     def check_rights(self, is_checked: bool) -> None:
         """Switch the check of signed rows on or off, from the next start or reload on."""

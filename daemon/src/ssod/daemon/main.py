@@ -107,9 +107,9 @@ class Daemon:
         await self._server.copy.open()
         await schema.check_at_start()
         self._server.services.rights_monitor.subscribe()
-        if self._context.node.keyring is not None:  # otherwise, it gets a ledger together with the keyring
-            offline = self._server.services.offline
-            self._context.policy.delay_first_load(lambda: offline.learn_withdrawals(is_restart=self._is_restart))
+        # Also without a keyring: a configured role needs none, and the sealed copy may open later.
+        offline = self._server.services.offline
+        self._context.policy.delay_first_load(lambda: offline.learn_withdrawals(is_restart=self._is_restart))
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
         # After a restart, local callers wait until this server has its keyring and the rights. Without the database, they would
         # wait in vain, and Pacemaker would take the silence for a dead ssod.
@@ -135,10 +135,10 @@ class Daemon:
 
     async def _ask_database_and_master(self) -> None:
         """Without a master, the first read of the rights waits for the other servers. So do not add that wait to this one."""
-        fetcher, node = self._context.ha.fetcher, self._context.node
+        fetcher = self._context.ha.fetcher
         refresh = spawn_background_task(fetcher.refresh())
         await asyncio.wait({refresh}, timeout=SLOW_MASTER_SECONDS)
-        if not refresh.done() and node.keyring is not None and fetcher.master_to_follow() is not None:
+        if not refresh.done() and fetcher.master_to_follow() is not None:
             await self._try_to_load_rights()
         await refresh
 

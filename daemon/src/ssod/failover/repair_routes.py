@@ -51,8 +51,12 @@ class RepairRoutes(ServiceBase, RouteGroup):
         problems=(AuditUnavailable,),
     )
     async def ledger(self, request: Request) -> PeerLedger:
-        name = await self._peer_auth.authenticate(request)
-        pull = LedgerRequest(**msgspec.structs.asdict(request.decode_body(LedgerBody)))
+        # A starting server answers before it has asked the others, so it may not know yet that the caller was removed.
+        knows_removals = self._policy.is_loaded()
+        # A restored database may lack the caller, which must still learn of withdrawn rights. It gets no secret.
+        name = await self._peer_auth.authenticate(request, accept_any_ssod=True)
+        body = request.decode_body(LedgerBody)
+        pull = LedgerRequest(body.digest, body.held_key_ids, body.wants_secrets and knows_removals, body.call_back)
         permit = self._authorizer.authorize(request.call, NO_ROLE_REQUIRED, audit="later")
         ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)
         # The keyring encodes itself, so that its secrets are never put into a struct.

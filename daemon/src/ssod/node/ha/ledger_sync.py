@@ -101,7 +101,7 @@ class LedgerSync:
         return is_new
 
     def handle_pull(self, permit: Permit, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
-        """Answer `pull` of the enrolled server `peer`. Raises AuditUnavailable."""
+        """Answer `pull` of the server `peer`. Unless it is enrolled, it gets only the ledger. Raises AuditUnavailable."""
         node, server = self._node, self._node.view.enrolled.get(peer)
         held, theirs = set(node.held_key_ids), set(request.held_key_ids)
         if server is None:
