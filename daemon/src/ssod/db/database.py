@@ -76,7 +76,7 @@ class Database:
         self._confirmed_at = float("-inf")
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
-            event.listen(engine, "invalidate", self._on_connection_lost)
+            event.listen(engine, "invalidate", self._on_invalidate)
 
     def use_rights(self, rights: RightsState) -> None:
         """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
@@ -119,7 +119,11 @@ class Database:
         self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
         connection.add_notice_handler(partial(_note_cancelled_wait, record.info))
 
-    def _on_connection_lost(self, *_: object) -> None:
+    def _on_invalidate(self, connection: Any, *_: object) -> None:
+        if not self._connections.has_closed(connection):  # otherwise, each closing would cause the next one
+            self._on_connection_lost()
+
+    def _on_connection_lost(self) -> None:
         if self._lost_at is None:
             self._lost_at = time.monotonic()
 
@@ -252,7 +256,8 @@ class Database:
             return ConnectionLost("a table of the SSO database was altered", next_step="repeat this")
         if (wrong_statement := find_wrong_statement_error(error)) is not None:
             return wrong_statement
-        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not is_full(error):
+        lost = isinstance(error, DBAPIError) and error.connection_invalidated  # then `_on_invalidate` has run
+        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not (lost or is_full(error)):
             self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
         if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
             # The database may have moved to another host, and the old host is now a standby. So make new connections from now
@@ -266,7 +271,6 @@ class Database:
                 "a synchronous replica), then repeat this",
             )
         self._may_be_replaced = True
-        lost = isinstance(error, DBAPIError) and error.connection_invalidated
         return (ConnectionLost if lost else DatabaseUnavailable)(
             f"the SSO database cannot be used: {describe_database_error(error)}",
             next_step=database_error_next_step(error),

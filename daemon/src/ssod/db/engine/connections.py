@@ -19,6 +19,7 @@ class DbConnectionRegistry:
         # could change while another thread iterates over it.
         self._connections: dict[int, tuple[weakref.ref[Any], float]] = {}
         self._server_started: str | None = None
+        self._closed_before = 0.0
 
     def register(self, connection: Any, server: str) -> None:
         """Record a new connection. `server` is the time when the database server started. If this time has changed, the database
@@ -40,8 +41,13 @@ class DbConnectionRegistry:
             reference, moment = self._connections.get(id(connection), (None, 0.0))
         return moment if reference is not None and reference() is connection else 0.0
 
+    def has_closed(self, connection: Any) -> bool:
+        """Whether `close_older_than` has closed it."""
+        return 0 < self.opened_at(connection) < self._closed_before
+
     def close_older_than(self, before: float) -> None:
         with self._lock:
+            self._closed_before = max(self._closed_before, min(before, time.monotonic()))
             entry = list(self._connections.values())
         for reference, moment in entry:  # without the lock, because this may take a moment
             connection = reference()
