@@ -8,7 +8,13 @@ import time
 from ssod.access.policy_cache import PolicyCache
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.db.change_listener import SQLITE_CHANGE_POLL_INTERVAL, ChangeListener, ChangesMissed, open_change_listener
+from ssod.db.change_listener import (
+    LISTENER_HEARTBEAT_INTERVAL,
+    SQLITE_CHANGE_POLL_INTERVAL,
+    ChangeListener,
+    ChangesMissed,
+    open_change_listener,
+)
 from ssod.db.changes import Change, TransactionChanges
 from ssod.db.database import Database
 from ssod.errors import DatabaseUnavailable
@@ -105,7 +111,15 @@ class ChangeDispatcher:
                 await asyncio.sleep(SQLITE_CHANGE_POLL_INTERVAL)
         loop.add_reader(descriptor, self._receive, listener)
         try:
-            await self._disconnected.wait()
+            while not self._disconnected.is_set():
+                try:
+                    async with asyncio.timeout(LISTENER_HEARTBEAT_INTERVAL):
+                        await self._disconnected.wait()
+                except TimeoutError:
+                    self._receive(listener)  # the answer may have come while this process was stalled
+                    listener.send_heartbeat()
+        except ChangesMissed as error:
+            self._on_missed_changes(listener, error)
         finally:
             loop.remove_reader(descriptor)
 

@@ -34,6 +34,9 @@ if TYPE_CHECKING:  # do not load PostgreSQL's driver if SQLite is used
     import psycopg
 
 SQLITE_CHANGE_POLL_INTERVAL = 0.25
+# PostgreSQL must answer each heartbeat before the next one (seconds).
+LISTENER_HEARTBEAT_INTERVAL = 5.0
+_LISTEN_SQL = f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}; LISTEN {TRANSACTION_NOTIFY_CHANNEL}"
 
 
 class ChangesMissed(Exception):
@@ -51,6 +54,9 @@ class ChangeListener(Protocol):
 
     def receive(self) -> list[Change]:
         """Return the changes. Raises ChangesMissed."""
+
+    def send_heartbeat(self) -> None:
+        """Raises ChangesMissed if `receive` has not got the answer to the last one."""
 
     def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
         """Call this after a transaction of this process. Returns the changes that `receive` will not return. Raises
@@ -81,15 +87,14 @@ class PostgresChangeListener:
         self._schema: str = pooled.info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
         self._transaction = ""
+        self._awaits_answer = False
         is_behind_pooler = pooled.info[IS_POOLED_INFO_KEY]
         pooled.detach()
         try:
             connection.autocommit = True
             if is_behind_pooler:
                 require_notifications(connection, database.engine)
-            connection.execute(
-                f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}; LISTEN {TRANSACTION_NOTIFY_CHANNEL}"
-            )
+            connection.execute(_LISTEN_SQL)
         except BaseException:
             connection.close()
             raise
@@ -115,6 +120,8 @@ class PostgresChangeListener:
             pgconn.consume_input()
             while self._poller.poll(0):
                 pgconn.consume_input()
+            while self._awaits_answer and not pgconn.is_busy():  # first, because libpq parses nothing behind an unread result
+                self._awaits_answer = pgconn.get_result() is not None
             while (notify := pgconn.notifies()) is not None:
                 sent = notify.extra.decode()
                 if notify.relname.decode() == ORIGIN_NOTIFY_CHANNEL:
@@ -136,6 +143,16 @@ class PostgresChangeListener:
         if self._connection.info.parameter_status("default_transaction_read_only") == "on":
             raise ChangesMissed("it is not the primary any more")  # another host is the primary now
         return changes
+
+    def send_heartbeat(self) -> None:
+        """TCP keepalive misses a frozen backend, and a proxy that forwards nothing. Repeating LISTEN changes nothing."""
+        if self._awaits_answer:
+            raise ChangesMissed("its connection does not answer")
+        try:
+            self._connection.pgconn.send_query(_LISTEN_SQL.encode())
+        except self._error as error:
+            raise ChangesMissed(str(error).strip().partition("\n")[0]) from None
+        self._awaits_answer = True
 
     def on_local_commit(self, _: TransactionChanges) -> list[Change]:
         return []
@@ -177,6 +194,9 @@ class SqliteChangeListener:
             self._counter = number
             raise ChangesMissed("another process has changed it")
         return []
+
+    def send_heartbeat(self) -> None:
+        """Nothing to do, because there is no server."""
 
     def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
         if announced.counters is not None:

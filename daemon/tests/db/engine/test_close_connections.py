@@ -11,9 +11,11 @@ from collections.abc import Iterator
 import pytest
 from db_connect import connect_with_long_timeouts
 from postgres import Postgres
+from waiting import LIMIT, wait_for
 
 from ssod.db.change_listener import ChangesMissed, PostgresChangeListener
-from ssod.db.database import Database
+from ssod.db.changes import CHANGE_NOTIFY_CHANNEL
+from ssod.db.database import ConnectionLost, Database
 from ssod.db.engine import create_database_engine
 
 # ALIVE connections are closed while MADE others are opened. That takes a while. PostgreSQL allows only 100 connections.
@@ -83,4 +85,34 @@ def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgr
     with pytest.raises(ChangesMissed):
         line.receive()
     line.close()
+    database.dispose()
+
+
+def test_closing_older_connections_does_not_lead_to_closing_newer_ones(postgres: Postgres) -> None:
+    """With slow commits, some transaction always ran during a closing. Its failure then caused the next closing."""
+    database = Database(create_database_engine(postgres.scratch_url()))
+    with pytest.raises(ConnectionLost), database.transaction() as closed:
+        before, newer = time.monotonic(), PostgresChangeListener(database)
+        database.close_connections(before)
+        closed.exec_driver_sql("SELECT 1")
+    with database.transaction() as latest:
+        latest.exec_driver_sql("SELECT 1")
+    assert newer.receive() == []
+    newer.close()
+    database.dispose()
+
+
+def test_heartbeat_hides_no_notification_and_must_be_answered(postgres: Postgres) -> None:
+    database = Database(create_database_engine(postgres.scratch_url()))
+    listener = PostgresChangeListener(database)
+    listener.send_heartbeat()
+    assert select.select([listener.descriptor()], [], [], LIMIT)[0]
+    with database.transaction() as connection:
+        connection.exec_driver_sql(f"NOTIFY {CHANGE_NOTIFY_CHANNEL}, 'from a later version'")
+    with pytest.raises(ChangesMissed, match="unknown to this version"):
+        wait_for(listener.receive, "the notification has arrived")
+    listener.send_heartbeat()
+    with pytest.raises(ChangesMissed, match="does not answer"):
+        listener.send_heartbeat()
+    listener.close()
     database.dispose()
