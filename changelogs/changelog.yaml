@@ -1042,6 +1042,11 @@ releases:
           host comes back. It accepted writes there, and could become its master,
           which stopped all other servers. No standby takes over by itself in a database
           from before ``restore_database.yml``.
+        - ssod - a master no longer exits if the database is read-only or locked at
+          its start. A start that fails no longer hangs with its port open.
+        - ssod - a server notices within 10 s that its connection for notifications
+          has gone silent. It served old values from its cache for as long as that
+          lasted.
         - ssod - a server that has not read the rights yet answers 503, and not 403,
           to a local caller whose role may be in the database.
         - ssod - a standby that restarts no longer lets local callers wait for a dead

@@ -4,8 +4,10 @@ afterwards.
 
 from __future__ import annotations
 
+import os
+import signal
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 import pytest
 from postgres import Postgres
@@ -132,3 +134,34 @@ def test_master_started_without_the_database_resumes_when_it_is_back(ready: Flee
     # A detached server asks the master once when a request comes in. So encryption works again at once, and not only after the next
     # regular check.
     wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts again", target=2.0)
+
+
+def test_server_notices_that_only_its_notifications_have_stopped(ready: Fleet, postgres: Postgres) -> None:
+    m1, s1 = ready.servers
+    path, listeners = "/v1/applications/app/config/watched", "FROM pg_stat_activity WHERE query LIKE 'LISTEN%'"
+    wait_for(lambda: postgres.value(f"SELECT count(*) {listeners}") == 2, "both servers listen")
+    m1.ok("PUT", path, {"properties": {"host": "old"}})
+    wait_for(lambda: s1.call("GET", path)[0] == 200, "s1 has the value")
+    frozen = cast("list[int]", postgres.value(f"SELECT array_agg(pid) {listeners}"))
+    for pid in frozen:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        m1.ok("PUT", path, {"properties": {"host": "new"}})
+        wait_for(lambda: s1.ok("GET", path)["properties"] == {"host": "new"}, "s1 has the new value")
+    finally:
+        for pid in frozen:
+            os.kill(pid, signal.SIGCONT)
+
+
+def test_master_starts_and_serves_while_it_cannot_confirm_its_role(ready: Fleet, postgres: Postgres) -> None:
+    m1 = ready["m1"]
+    ciphertext = m1.encrypt(b"value")
+    m1.stop()
+    postgres.execute("ALTER ROLE ALL SET default_transaction_read_only = on")
+    try:
+        m1.start_until_ready()
+        assert m1.decrypt(ciphertext) == b"value"
+        assert m1.status()["mastership"] == "passive"
+    finally:
+        postgres.execute("BEGIN READ WRITE; ALTER ROLE ALL RESET default_transaction_read_only; COMMIT")
+    wait_for(lambda: all(each.call("POST", "/v1/encrypt", EMPTY)[0] == 200 for each in ready.servers), "both encrypt again")

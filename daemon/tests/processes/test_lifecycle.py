@@ -230,6 +230,15 @@ def test_start_fails_if_the_database_has_no_schema(unstarted_server: Server) -> 
     assert not Path(unstarted_server.socket).exists()
 
 
+def test_failed_start_does_not_wait_for_a_thread_that_hangs(unstarted_server: Server) -> None:
+    hang = "import threading; threading.Thread(target=threading.Event().wait).start()"
+    (program := unstarted_server.root / "hanging.py").write_text(f"{hang}; from ssod.daemon.main import main; main()")
+    unstarted_server.program, unstarted_server.popen = (str(program),), subprocess.Popen
+    unstarted_server.start(wait=False)
+    assert unstarted_server.process is not None
+    assert unstarted_server.process.wait(LIMIT) == 2
+
+
 def test_start_fails_with_an_invalid_configuration(unstarted_server: Server) -> None:
     """The log names the file and its fault."""
     unstarted_server.config.write_text(unstarted_server.config.read_text() + "\n[nonsense]\nx = 1\n")

@@ -9,6 +9,7 @@ import signal
 import sys
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import AsyncExitStack, suppress
+from typing import NoReturn
 
 import uvloop
 
@@ -23,7 +24,7 @@ from ssod.daemon.pollers import DatabasePoller, KeyringPoller
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
-from ssod.errors import ConfigurationRefused, SsodError
+from ssod.errors import ConfigurationRefused, DatabaseUnavailable, SsodError
 from ssod.system import log, tls
 from ssod.system.memory import find_memory_problem, protect_memory
 from ssod.system.sd_notify import SystemdNotifier
@@ -127,6 +128,8 @@ class Daemon:
                 await self._load_rights_or_copy()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
+        except DatabaseUnavailable as error:  # the loops try again
+            log.warning(f"started without the database: {error}")
         self._server.clock_monitor.observe()
         if do_callers_wait:
             await self._endpoints.serve_local_callers()
@@ -311,6 +314,12 @@ def _serve(
     uvloop.run(serve())
 
 
+def _exit_at_once(code: int) -> NoReturn:
+    """A normal exit would wait for threads, which may hang because the database does not answer."""
+    sys.stderr.flush()
+    os._exit(code)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="ssod", description="Holdfast's SSO server")
     source = parser.add_mutually_exclusive_group()
@@ -338,17 +347,16 @@ def main() -> None:
 
             with files.open_directory(arguments.dev) as path:
                 _serve(str(path), notifier, sockets, setup.set_up)
-        sys.stderr.flush()
-        # Exit at once. A normal exit would wait for threads, which may hang because the database does not answer.
-        os._exit(0)
+        _exit_at_once(0)
     except (SsodError, OSError) as error:
         conditions = getattr(error, "conditions", ())
         log.error(str(error), next=getattr(error, "next_step", None), conditions=list(conditions))
-        sys.exit(2)
+        sockets.release_all()
+        _exit_at_once(2)
     except KeyboardInterrupt:  # before the event loop handles the signal
         sys.exit(130)
     finally:
-        sockets.release_all()  # a normal stop does not get here
+        sockets.release_all()  # `_exit_at_once` skips this
 
 
 if __name__ == "__main__":

@@ -93,7 +93,11 @@ class DatabaseSync:
             await self._applying.wait_idle()  # the caller may have changed the database, and relies on the result
             return view.environment
         with self._applying.track():
-            must_prepare = await self._apply_read(read, started, ledger_before)
+            try:
+                must_prepare = await self._apply_read(read, started, ledger_before)
+            except DatabaseUnavailable as error:  # a write has failed, such as the first confirmation of a master
+                node.record_database_error(error)
+                must_prepare = False
             await self._keyring_store.update_backup_flag()
             may_be_outdated = await self._database_check.check_new_rollback()
         if may_be_outdated:
