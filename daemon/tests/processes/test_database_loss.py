@@ -136,18 +136,19 @@ def test_master_started_without_the_database_resumes_when_it_is_back(ready: Flee
     wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts again", target=2.0)
 
 
-def test_server_notices_that_only_its_notifications_have_stopped(ready: Fleet, postgres: Postgres) -> None:
-    m1, s1 = ready.servers
-    path, listeners = "/v1/applications/app/config/watched", "FROM pg_stat_activity WHERE query LIKE 'LISTEN%'"
-    wait_for(lambda: postgres.value(f"SELECT count(*) {listeners}") == 2, "both servers listen")
+def test_server_notices_that_only_its_notifications_have_stopped(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+    url, path = postgres.url(), "/v1/applications/app/config/db"
+    m1, s1 = fleet("m1", "s1", url=url).servers
     m1.ok("PUT", path, {"properties": {"host": "old"}})
-    wait_for(lambda: s1.call("GET", path)[0] == 200, "s1 has the value")
+    listeners = f"FROM pg_stat_activity WHERE query LIKE 'LISTEN%' AND datname = '{url.partition('@/')[2].partition('?')[0]}'"
+    wait_for(lambda: postgres.value(f"SELECT count(*) {listeners}") == 2, "both servers listen")
     frozen = cast("list[int]", postgres.value(f"SELECT array_agg(pid) {listeners}"))
     for pid in frozen:
         os.kill(pid, signal.SIGSTOP)
     try:
-        m1.ok("PUT", path, {"properties": {"host": "new"}})
-        wait_for(lambda: s1.ok("GET", path)["properties"] == {"host": "new"}, "s1 has the new value")
+        assert m1.ok("GET", path)["properties"] == {"host": "old"}
+        s1.ok("PUT", path, {"properties": {"host": "new"}})
+        wait_for(lambda: m1.ok("GET", path)["properties"] == {"host": "new"}, "m1 has the new value")
     finally:
         for pid in frozen:
             os.kill(pid, signal.SIGCONT)
