@@ -57,6 +57,7 @@ def test_two_servers_that_write_one_configuration_agree_at_the_end(pair: Fleet) 
         return seen[1:]
 
     outcomes = run_concurrently([partial(work, server, writer) for writer, server in enumerate(pair.servers * 2)])
+    assert [each for each in outcomes if isinstance(each, Exception)] == []
     assert {each for seen in outcomes for each in seen} <= written.items() and len(written) == 160
     wait_for(lambda: all(read(server, "shared") == max(written.items()) for server in pair.servers), "both have the last value")
 

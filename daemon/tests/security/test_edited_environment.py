@@ -72,6 +72,7 @@ def test_revocations_and_removals_stay_in_force(scene: Scene) -> None:
     scene.fleet.add("s3")
     without_ledger = scene.fleet.servers.pop()
     without_ledger.check_rights(False)
+    without_ledger.authority.issue(without_ledger.root, "s3", ssod=False)  # so the others give it no ledger
     try:
         without_ledger.start().ok("POST", "/v1/refresh", {})
         assert [name for name, edit in edits.items() if not edit.works(without_ledger)] == []
