@@ -121,7 +121,10 @@ class Scene:
         their copy of the rights, and one for their cache of values.
         """
         field = self.name("field")
-        self.m1.ok("PUT", MARKER, {"users": [OWN_GROUP], "fields": [*FIELDS, {"name": field, "masked": True}]})
+        # This removes the last field. After a restore, that counts as a loss if a local copy has the newer marker.
+        self.m1.ok(
+            "PUT", MARKER, {"users": [OWN_GROUP], "fields": [*FIELDS, {"name": field, "masked": True}], "data_loss": "accept"}
+        )
         self.m1.ok("PUT", f"{MARKER}/config/in", {"properties": {"host": field}})
         for server in self.fleet.servers:
             wait_for(partial(_knows_marker, server, field), f"{server.name} knows {field}")
