@@ -44,6 +44,8 @@ def ready(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
     for server in made.servers:
         server.ok("GET", "/v1/applications/app/config/read")
     wait_for(lambda: made["m1"].ok("GET", "/v1/status")["local_copy"]["configurations"] == 2, "m1 has both in its local copy")
+    for server in made.servers:
+        server.wait_for_copy_of_a_value()
     return made
 
 

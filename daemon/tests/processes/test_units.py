@@ -143,6 +143,7 @@ def test_unit_receives_its_credential_without_master_and_database(ready: Fleet, 
     """The server still provides values that it has provided before."""
     m1, s1 = ready.servers
     assert load(s1, "job.service") == CANARY.encode()
+    s1.wait_for_copy_of_a_value()
     m1.stop()
     postgres.stop()
     try:

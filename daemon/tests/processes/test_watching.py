@@ -200,6 +200,7 @@ def test_notifications_resume_when_the_database_comes_back(fleet: Callable[..., 
     m1, s1 = fleet("m1", "s1", url=postgres.url()).servers
     write(m1, "before")
     wait_for(lambda: host(s1) == "before", "s1 reads it")
+    s1.wait_for_copy_of_a_value()
     known = {"If-None-Match": etag(s1)}
     watcher, stopped_at = PendingRequest(s1, CONFIG + "?wait=120", known), time.monotonic()
     postgres.stop()
