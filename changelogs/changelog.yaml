@@ -1047,6 +1047,8 @@ releases:
         - ssod - a server notices within 10 s that its connection for notifications
           has gone silent. It served old values from its cache for as long as that
           lasted.
+        - ssod - a connection to the database that goes silent during its set-up is
+          closed after 8 s. It could stop the notifications until a restart.
         - ssod - a server that has not read the rights yet answers 503, and not 403,
           to a local caller whose role may be in the database.
         - ssod - a standby that restarts no longer lets local callers wait for a dead

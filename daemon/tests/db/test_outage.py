@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import os
+import signal
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 import pytest
 from databases import create_schema
 from postgres import Postgres
-from sqlalchemy import text
-from waiting import report_seconds
+from sqlalchemy import event, text
+from waiting import LIMIT, report_seconds
 
 from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
+from ssod.db.change_listener import open_change_listener
 from ssod.db.database import ConnectionLost, Database
-from ssod.db.engine import create_database_engine
+from ssod.db.engine import connections, create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
@@ -147,3 +152,27 @@ def test_lock_of_a_frozen_server_ends_before_the_lease_of_the_master(database: D
     with database.read_only_connection() as connection:
         limit = connection.scalar(text("SELECT setting::int FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'"))
     assert DB_POLL_INTERVAL_MASTER + limit / 1000 < MASTER_LEASE_SECONDS
+
+
+@pytest.mark.parametrize("moment", ["set-up", "idle"])
+def test_frozen_session_does_not_keep_the_listeners_thread(
+    database: Database, monkeypatch: pytest.MonkeyPatch, moment: str
+) -> None:
+    """The listener has only one thread. TCP cannot notice a frozen backend, nor a proxy that forwards nothing."""
+    frozen: list[int] = []
+
+    def freeze(connection: Any, *_: object) -> None:
+        frozen.append(connection.info.backend_pid)
+        os.kill(frozen[-1], signal.SIGSTOP)
+
+    event.listen(database.engine, "connect" if moment == "set-up" else "checkin", freeze, insert=moment == "set-up", once=True)
+    if moment == "idle":
+        EnvironmentRepository(database).read()
+    with ThreadPoolExecutor(1) as thread:
+        try:
+            with monkeypatch.context() as patch:
+                patch.setattr(connections, "SETUP_TIMEOUT", 1.0)
+                assert isinstance(thread.submit(open_change_listener, database).exception(LIMIT), DatabaseUnavailable)
+            thread.submit(open_change_listener, database).result(LIMIT).close()
+        finally:
+            os.kill(frozen[0], signal.SIGCONT)

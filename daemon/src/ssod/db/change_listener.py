@@ -25,6 +25,8 @@ from ssod.db.changes import (
     mark_change,
 )
 from ssod.db.database import Database
+from ssod.db.engine import skip_connection_ping
+from ssod.db.engine.connections import setup_time_limit
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
 from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY
 from ssod.db.error_advice import describe_database_error
@@ -69,7 +71,8 @@ class ChangeListener(Protocol):
 def open_change_listener(database: Database) -> ChangeListener:
     """Begin to receive changes. After this function has returned, no change is missed. Raises DatabaseUnavailable."""
     try:
-        return PostgresChangeListener(database) if database.dialect_name == "postgresql" else SqliteChangeListener(database)
+        with skip_connection_ping():  # a ping has no time limit
+            return PostgresChangeListener(database) if database.dialect_name == "postgresql" else SqliteChangeListener(database)
     except (SQLAlchemyError, SharedSession, _driver_error_class(database), sqlite3.Error) as error:
         raise DatabaseUnavailable(f"cannot listen for changes in the SSO database: {describe_database_error(error)}") from None
 
@@ -92,9 +95,10 @@ class PostgresChangeListener:
         pooled.detach()
         try:
             connection.autocommit = True
-            if is_behind_pooler:
-                require_notifications(connection, database.engine)
-            connection.execute(_LISTEN_SQL)
+            with setup_time_limit(connection):
+                if is_behind_pooler:
+                    require_notifications(connection, database.engine)
+                connection.execute(_LISTEN_SQL)
         except BaseException:
             connection.close()
             raise

@@ -8,7 +8,7 @@ import re
 import sqlite3
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from typing import Any
@@ -18,6 +18,7 @@ from sqlalchemy.engine.interfaces import DBAPIConnection
 from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
+from ssod.db.engine.connections import start_setup_timer
 from ssod.db.engine.login import add_login_files, require_database_password
 from ssod.db.engine.pool import MAX_CONNECTIONS, WRITING_CONNECTIONS, ConnectionPool
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, set_up_pooled_session
@@ -61,6 +62,22 @@ SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN 
 """
 # The key in a connection's `info` for the start time of its database server. It identifies the server.
 DB_START_TIME_INFO_KEY = "holdfast server"
+_SETUP_TIMER_INFO_KEY = "holdfast set-up timer"
+
+
+def _set_up_with_time_limit(engine: Engine, set_up: Callable[[Any, ConnectionPoolEntry], None]) -> None:
+    """Run `set_up` for each new connection. The limit also covers SQLAlchemy's own statements, which come before it."""
+
+    @event.listens_for(engine, "connect", insert=True)
+    def _start(connection: Any, record: ConnectionPoolEntry) -> None:
+        record.info[_SETUP_TIMER_INFO_KEY] = start_setup_timer(connection)
+
+    @event.listens_for(engine, "connect")
+    def _finish(connection: Any, record: ConnectionPoolEntry) -> None:
+        try:
+            set_up(connection, record)
+        finally:
+            record.info.pop(_SETUP_TIMER_INFO_KEY).cancel()
 
 
 def _set_up_postgres_session(
@@ -202,7 +219,11 @@ def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts:
     )
     event.listen(engine, "do_connect", partial(add_login_files, password_file))
     engine.dialect.connect = PrimaryConnector(is_copy=no_timeouts and restored).connect  # type: ignore[method-assign]
-    event.listen(engine, "connect", partial(_set_up_postgres_session, engine.dialect, " ".join(url_options), timeouts, restored))
+    set_up = partial(_set_up_postgres_session, engine.dialect, " ".join(url_options), timeouts, restored)
+    if no_timeouts:
+        event.listen(engine, "connect", set_up)
+    else:
+        _set_up_with_time_limit(engine, set_up)
     # Let SQLAlchemy insert many rows with one statement.
     engine.dialect.use_insertmanyvalues_wo_returning = True
     _make_connection_ping_optional(engine.dialect)

@@ -7,7 +7,35 @@ import socket
 import threading
 import time
 import weakref
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from typing import Any
+
+# The time limit for the first statements of a session (seconds). It is longer than the database's `statement_timeout`.
+SETUP_TIMEOUT = 8.0
+
+
+def _shut_down(connection: Any) -> None:
+    """Wake the thread that waits for an answer. If the connection is already closed, the driver raises one of many exceptions."""
+    with suppress(Exception), socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
+        duplicate.shutdown(socket.SHUT_RDWR)
+
+
+def start_setup_timer(connection: Any) -> threading.Timer:
+    """Close the connection unless the timer is cancelled. The driver would wait forever for a frozen backend or a silent proxy."""
+    timer = threading.Timer(SETUP_TIMEOUT, _shut_down, [connection])
+    timer.daemon = True
+    timer.start()
+    return timer
+
+
+@contextmanager
+def setup_time_limit(connection: Any) -> Iterator[None]:
+    timer = start_setup_timer(connection)
+    try:
+        yield
+    finally:
+        timer.cancel()
 
 
 class DbConnectionRegistry:
@@ -51,10 +79,5 @@ class DbConnectionRegistry:
             entry = list(self._connections.values())
         for reference, moment in entry:  # without the lock, because this may take a moment
             connection = reference()
-            if connection is None or moment >= before:
-                continue
-            try:
-                with socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
-                    duplicate.shutdown(socket.SHUT_RDWR)
-            except Exception:  # noqa: S112  it is already closed, for which the driver has many exceptions
-                continue
+            if connection is not None and moment < before:
+                _shut_down(connection)

@@ -10,6 +10,8 @@ from typing import Any
 
 from sqlalchemy import Engine
 
+from ssod.db.engine.connections import setup_time_limit
+
 # The key in a connection's `info` for whether it leads through a pooler.
 IS_POOLED_INFO_KEY = "holdfast pooled"
 NOTIFICATION_TIMEOUT = 2.0  # seconds
@@ -48,7 +50,8 @@ def require_notifications(listener: Any, engine: Engine) -> None:
     """
     channel = f"ssod_test_{secrets.token_hex(8)}"
     listener.execute(f"LISTEN {channel}")
-    with engine.begin() as sender:
+    with engine.connect() as sender, setup_time_limit(sender.connection.dbapi_connection):
         sender.exec_driver_sql(f"NOTIFY {channel}")
+        sender.commit()
     if not list(listener.notifies(timeout=NOTIFICATION_TIMEOUT, stop_after=1)):
         raise SharedSession
