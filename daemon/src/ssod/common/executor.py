@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TypeVar
 
+from ssod.db.abandoned_call import AbandonableCall
 from ssod.db.database import TableLocked
 from ssod.errors import DatabaseUnavailable, SsodError
 from ssod.system import audit_barrier
@@ -31,7 +32,7 @@ def disk_timeout_error(seconds: float) -> SsodError | OSError:
 class BlockingExecutor:
     """If a function takes longer than a fifth of `timeout` (seconds), `on_slow` is called, because the connection to the database
     may be dead. After `timeout`, the caller gets the exception that `timeout_error` returns, but the function may continue in its
-    thread.
+    thread. It begins no other transaction.
     """
 
     def __init__(
@@ -52,15 +53,16 @@ class BlockingExecutor:
     async def __call__(self, function: Callable[..., T], *arguments: object, **keywords: object) -> T:
         await audit_barrier.wait_for_audit_lines()
         loop = asyncio.get_running_loop()
-        started = loop.time()
+        started, call = loop.time(), AbandonableCall()
         slow_timer = loop.call_later(self._timeout / 5, self._on_slow)
         try:
             async with asyncio.timeout(self._timeout):
-                return await loop.run_in_executor(self._pool, partial(function, *arguments, **keywords))
+                return await loop.run_in_executor(self._pool, call.run, partial(function, *arguments, **keywords))
         except TableLocked as error:
             self._last_lock_error = loop.time(), error.detail, error.next_step
             raise
         except TimeoutError:
+            call.is_abandoned = True  # first, because `timeout_error` may wake its thread
             locked_at, detail, next_step = self._last_lock_error
             if locked_at >= started:  # this call found no free thread, because the other calls wait for a lock
                 raise DatabaseUnavailable(detail, next_step=next_step) from None

@@ -14,6 +14,7 @@ from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.newer_database import PeerEpoch, outdated_database_error
 from ssod.core.ha.own_environment import foreign_database_error
 from ssod.db import schema as t
+from ssod.db.abandoned_call import refuse_if_abandoned
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
@@ -207,6 +208,7 @@ class Database:
             try:
                 connection = SigningConnection(engine, signer)
                 with connection, connection.begin():
+                    refuse_if_abandoned()
                     pending = collect_announced_changes(connection)
                     cancelled_waits = connection.info[_CANCELLED_WAITS_INFO_KEY] = list[str]()
                     if self._may_be_replaced and self._own_environments():
@@ -214,6 +216,8 @@ class Database:
                     if (newer := self.newer) is not None:
                         self._require_epoch(newer, connection.scalar(select(t.environment.c.epoch)) or 0)
                     yield connection
+                    if self.dialect_name == "postgresql":  # SQLite has locked its file, so no later change can overtake this one
+                        refuse_if_abandoned()
                     # The commit can succeed even if its answer is lost, so pass on the changes and the withdrawals.
                     announced, is_committing = pending, True
                     if self.dialect_name == "postgresql":
