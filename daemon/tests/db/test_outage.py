@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import os
 import signal
+import threading
 import time
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 from typing import Any
 
 import pytest
@@ -176,3 +177,24 @@ def test_frozen_session_does_not_keep_the_listeners_thread(
             thread.submit(open_change_listener, database).result(LIMIT).close()
         finally:
             os.kill(frozen[0], signal.SIGCONT)
+
+
+def test_slow_first_connection_does_not_break_the_next_one(database: Database, monkeypatch: pytest.MonkeyPatch) -> None:
+    """SQLAlchemy learns about the database on its first connection. The poller replaces the connections if that is slow."""
+    dialect, began, may_end = database.engine.dialect, threading.Event(), threading.Event()
+    initialize = dialect.initialize
+
+    def initialize_slowly(connection: Any) -> None:
+        began.set()
+        may_end.wait(LIMIT)
+        initialize(connection)
+
+    monkeypatch.setattr(dialect, "initialize", initialize_slowly)
+    with ThreadPoolExecutor(2) as threads:
+        reads = [threads.submit(database.read_schema_version)]
+        assert began.wait(LIMIT)
+        database.replace_connections()
+        reads.append(threads.submit(database.read_schema_version))
+        wait(reads, timeout=0.5, return_when=FIRST_COMPLETED)  # the second read must not end before the first one
+        may_end.set()
+        assert reads[0].result(LIMIT) == reads[1].result(LIMIT)

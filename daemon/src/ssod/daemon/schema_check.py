@@ -44,6 +44,8 @@ class DatabaseSchemaCheck:
                 return
             except SsodError:
                 continue
+            except Exception as error:
+                log.error("the check of the schema failed, and is repeated", cause=error)
 
     async def _check(self) -> None:
         refused = find_schema_incompatibility(await self._executor(self._database.read_schema_version))

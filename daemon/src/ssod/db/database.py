@@ -75,6 +75,8 @@ class Database:
         self.newer: PeerEpoch | None = None
         # A synchronous replica has all commits before this time of the monotonic clock.
         self._confirmed_at = float("-inf")
+        self._has_connected = False
+        event.listen(engine, "connect", self._note_connected)
         if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_invalidate)
@@ -114,6 +116,9 @@ class Database:
     def subscribe_to_commits(self, subscriber: Callable[[TransactionChanges], object]) -> None:
         """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
         self._subscribers.append(subscriber)
+
+    def _note_connected(self, *_: object) -> None:
+        self._has_connected = True
 
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
         self._may_be_replaced = True
@@ -295,7 +300,9 @@ class Database:
 
     def replace_connections(self) -> None:
         """Make new connections from now on. Connections that are in use are closed after their transaction."""
-        self.engine.dispose()
+        # SQLAlchemy sets itself up on the first connection. A new pool would not wait for that.
+        if self._has_connected:
+            self.engine.dispose()
 
     def close_connections(self, before: float = float("inf")) -> None:
         """Close all connections that were made before the time `before`, even if threads are waiting for an answer."""
