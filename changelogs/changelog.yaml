@@ -1047,6 +1047,8 @@ releases:
         - ssod - a server notices within 10 s that its connection for notifications
           has gone silent. It served old values from its cache for as long as that
           lasted.
+        - ssod - a slow first connection to the database no longer ends the check
+          of its schema. The server then used a schema that it must refuse.
         - ssod - a connection to the database that goes silent during its set-up is
           closed after 8 s. It could stop the notifications until a restart.
         - ssod - a server that has not read the rights yet answers 503, and not 403,
@@ -1159,7 +1161,8 @@ releases:
         \ read with that key. Run ``remove_client.yml`` for it.\n- A revoked certificate\
         \ could read if its request reached a server just as that server first read\
         \ the database.\n- After a restore of the database, a server that had been\
-        \ off served removed users, and gave the keyring to a removed standby.\n- A former standby kept a sealed copy of the keyring. The\
+        \ off served removed users, and gave the keyring to a removed standby.\n- A grant that had timed out could take effect just after its withdrawal.\
+        \n- A former standby kept a sealed copy of the keyring. The\
         \ upgrade destroys it. Rotate the master secret if such a disk has left your\
         \ control.\n\nKnow this too before you upgrade:\n\n- **A delivery now goes\
         \ back to its old files if its unit fails.** For a unit that ends or restarts\
@@ -1187,6 +1190,9 @@ releases:
           of a new one with its name, after it had been cut off from the database,
           or after ``database repair --newer-rows restore``. If you have used a name
           again for another team, change the earlier values.
+        - ssod - a change that has timed out after 10 s is no longer repeated on another
+          connection. It could overwrite a later change, or give a withdrawn right
+          back.
         - ssod - a server that had missed a withdrawal still granted the right if it
           started with a restored database. A standby also gave the keyring to a removed
           one. Servers now ask the others first, even if that database lacks their
