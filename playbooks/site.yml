@@ -199,7 +199,7 @@
         tasks_from: state/report_unreachable
 
     - name: Name the clients that --limit has kept from a new server
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "{{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=_sso_left_out, check_mode=ansible_check_mode) }}"
       vars:
         _sso_left_out: "{{ groups['sso_clients'] | default([]) | reject('in', query('ansible.builtin.inventory_hostnames', ansible_limit)) }}"

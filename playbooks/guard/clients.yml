@@ -9,6 +9,6 @@
     ansible_become: false
   tasks:
     - name: Name the clients that this run has not updated
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "{{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=groups['sso_clients'] | default([]), check_mode=ansible_check_mode) }}"
       run_once: true

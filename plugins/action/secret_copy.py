@@ -15,6 +15,10 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.module_utils._files import file_mode_error
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._nested_action import NestedAction
+
+# A new directory below it would lack the sticky bit, which protects Ansible's files from other users.
+MEMORY = "/dev/shm"  # noqa: S108
 
 
 def removal_command(path: str, seconds: int) -> str:
@@ -29,10 +33,9 @@ def removal_command(path: str, seconds: int) -> str:
     return f"systemctl stop '{prefix}*.service' && {shlex.join(start)}"
 
 
-class ActionModule(ControlNodeAction):
+class ActionModule(ControlNodeAction, NestedAction):
     """Works like ansible.builtin.copy, but decrypts files differently."""
 
-    TRANSFERS_FILES = True
     _requires_connection = True
     SPEC = {
         "src": {"type": "path", "required": True},
@@ -48,21 +51,12 @@ class ActionModule(ControlNodeAction):
         if error:
             return {"failed": True, "msg": error}
         if (lifetime := options.pop("lifetime")) and not self._task.check_mode:
+            self._connection._shell.set_option("remote_tmp", MEMORY)  # by default, the file would pass through a disk
             self._schedule_removal(options["dest"], lifetime)
+        self._task.diff = False  # it would print the content
         with files.decrypted_path(self._find_needle("files", options["src"])) as path:
-            task = self._task.copy()
-            task.args = {name: value for name, value in options.items() if value is not None} | {"src": path}
-            task.diff = False  # it would print the content
-            copy = self._shared_loader_obj.action_loader.get(
-                "ansible.legacy.copy",
-                task=task,
-                connection=self._connection,
-                play_context=self._play_context,
-                loader=self._loader,
-                templar=self._templar,
-                shared_loader_obj=self._shared_loader_obj,
-            )
-            result = copy.run(task_vars=self._task_vars)
+            arguments = {name: value for name, value in options.items() if value is not None} | {"src": path}
+            result = self.run_nested("ansible.legacy.copy", arguments, self._task_vars, self._connection)
         # Leave out the checksum, because anybody could use it to check a guess.
         return {name: value for name, value in result.items() if name in ("changed", "failed", "msg", "dest", "owner", "group", "mode", "exception")}
 

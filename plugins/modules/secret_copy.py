@@ -39,7 +39,9 @@ options:
     type: raw
     default: "0600"
   lifetime:
-    description: After this many seconds, a unit of systemd removes O(dest), even if the run was killed. This needs root.
+    description:
+      - After this many seconds, a unit of systemd removes O(dest), even if the run was killed. This needs root.
+      - Such a file passes through C(/dev/shm), and not through the temporary directory of Ansible.
     type: int
     version_added: 0.4.0
 extends_documentation_fragment:

@@ -43,6 +43,6 @@
   when: __sso_client_exposure.lines is undefined
 
 - name: Show what the principal may read, and has read
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ __sso_client_exposure.lines }}"
   run_once: true

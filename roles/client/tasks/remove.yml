@@ -58,7 +58,7 @@
   when: _sso_unconfirmed is truthy
 
 - name: Say what is left to do
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg:
       - >-
         {{ sso_removed_client }} {{ 'would get' if ansible_check_mode else 'gets' }} nothing from now on{{

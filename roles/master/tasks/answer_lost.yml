@@ -42,7 +42,7 @@
   run_once: true
 
 - name: Report that no server must be promoted
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ __sso_event_look.environment.master }} acts as the master, epoch {{ __sso_event_look.environment.epoch }}: nothing is done"
   run_once: true
   when: __sso_event_look.environment | holdfast.sso.master_is_active

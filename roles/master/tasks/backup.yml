@@ -12,7 +12,7 @@
   when: _sso_current_master is truthy
 
 - name: Show where the backup is
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg:
       - "the backup of the master secret is {{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.path }} on this control node"
       - "{{ 'it opens with ' ~ _sso_backup_passphrase_file if not _sso_backup_recipients else 'its reminder is: ' ~ sso_backup_reminder }}"

@@ -96,8 +96,6 @@
     _sso_candidate: "{{ _sso_current_master }}"  # this server asks the others
 
 - name: Report
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-  vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'rotation.txt.j2') }}"
+  holdfast.sso._report:
+    msg: "{{ lookup('ansible.builtin.template', 'rotation.txt.j2') }}"
   run_once: true

@@ -16,8 +16,8 @@
   register: __sso_cluster_status
 
 - name: Show the state of the servers
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
+  holdfast.sso._report:
+    msg: "{{ _sso_table }}"
   vars:
     _sso_obstacles: "{{ '_cluster.survey.choose_obstacles' | holdfast.sso._decide(results=__sso_cluster_status.results) }}"
     _sso_table: "{{ lookup('ansible.builtin.template', 'status.txt.j2') }}"

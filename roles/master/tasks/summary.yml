@@ -18,8 +18,8 @@
   register: __sso_host_summary
 
 - name: Show what you must know
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
+  holdfast.sso._report:
+    msg: "{{ _sso_table }}"
   vars:
     _sso_hosts: "{{ ['sso_servers', 'sso_database', 'sso_monitoring'] | select('in', groups) | map('extract', groups) | flatten | unique }}"
     _sso_monitors: "{{ groups['sso_monitoring'] | default([]) }}"

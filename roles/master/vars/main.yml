@@ -5,10 +5,7 @@ _sso_backup_passphrase_file: "{{ sso_backup_passphrase_file | holdfast.sso.full_
 # The name of the environment as a part of a file's name. It may be CUSTOMER/PLACE.
 _sso_environment_in_file: "{{ sso_environment | string | replace('/', '-') }}"
 _sso_backup_on_host: "{{ sso_backup_host_dir }}/{{ _sso_environment_in_file }}.age"
-# Secret files on a host are only in memory, so that no disk keeps them. Ansible first copies a file to
-# ansible_remote_tmp, which is on a disk by default, so the tasks set it to this directory. Do not use a new directory below /dev/shm:
-# it would not have the sticky bit, which protects Ansible's files from other users.
-_sso_memory: /dev/shm
+# Secret files on a host are only in memory, so that no disk keeps them.
 _sso_credential_on_host: /run/holdfast-credential
 _sso_shares_on_host: /run/holdfast-shares
 _sso_backup_on_host_for_restore: /run/holdfast-restore-{{ _sso_restore_id }}.age
@@ -34,8 +31,6 @@ _sso_snapshot_server: "{{ _sso_current_master }}"
 _sso_predicted_snapshots: >-
   {{ hostvars[_sso_snapshot_server].sso_snapshots | default(true) | bool
      if ansible_check_mode and hostvars[_sso_snapshot_server]._sso_is_predicting | default(true) is false else omit }}
-# If Ansible prints results as YAML, a text keeps its lines. As JSON, it would be one long line with \n in it.
-_sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
 
 # Short names for the plan of tasks/plan.yml. In check mode, a new environment has no master yet.
 _sso_current_master: "{{ __sso_master_plan.master }}"

@@ -109,7 +109,7 @@
   when: not ansible_check_mode
 
 - name: Name the servers that are not monitored, and what to do
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ ['Prometheus on ' ~ inventory_hostname ~ ' does not reach:'] + _sso_unwatched
          + ['On each of them, see `systemctl status ssod`. If it runs there, open its port to ' ~ inventory_hostname

@@ -53,7 +53,7 @@
         ansible_failed_result: {}  # noqa: var-naming
 
 - name: Show the result
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ __sso_password_step.summary }}"
 
 - name: Wait until the deliveries have the new value

@@ -1,15 +1,16 @@
 ---
 - name: Make the private key, on this host
-  community.crypto.openssl_privatekey:
-    path: "{{ _sso_certificate_key }}"
-    type: ECC
-    curve: secp256r1
-    format: pkcs8
-    owner: "{{ sso_certificate_owner }}"
-    group: "{{ sso_certificate_group }}"
-    mode: "{{ _sso_certificate_key_mode }}"
-  vars:
-    ansible_python_interpreter: "{{ sso_certificate_python }}"
+  holdfast.sso._with_python:
+    python: "{{ sso_certificate_python }}"
+    module: community.crypto.openssl_privatekey
+    args:
+      path: "{{ _sso_certificate_key }}"
+      type: ECC
+      curve: secp256r1
+      format: pkcs8
+      owner: "{{ sso_certificate_owner }}"
+      group: "{{ sso_certificate_group }}"
+      mode: "{{ _sso_certificate_key_mode }}"
   register: __sso_key
   notify: sso certificate changed
   # Without the CA's key, the certificate cannot be replaced. So keep the host's key, even if it has another type.
@@ -21,12 +22,13 @@
   block:
     # The CA uses only the public key of the request. The next task sets everything else in the certificate.
     - name: Make the signing request
-      community.crypto.openssl_csr_pipe:
-        privatekey_path: "{{ _sso_certificate_key }}"
-        common_name: "{{ inventory_hostname }}"
-        use_common_name_for_san: false
-      vars:
-        ansible_python_interpreter: "{{ sso_certificate_python }}"
+      holdfast.sso._with_python:
+        python: "{{ sso_certificate_python }}"
+        module: community.crypto.openssl_csr_pipe
+        args:
+          privatekey_path: "{{ _sso_certificate_key }}"
+          common_name: "{{ inventory_hostname }}"
+          use_common_name_for_san: false
       register: __sso_request
       changed_when: false
 

@@ -3,17 +3,18 @@
   ansible.builtin.import_tasks: preflight.yml
 
 - name: Refuse a certificate that does not work for this host
-  holdfast.sso.certificate_files:
-    certificate: "{{ _sso_own_files.sources.certificate }}"
-    key: "{{ _sso_own_files.sources.key }}"
-    ca: "{{ _sso_own_files.sources.ca }}"
-    remote: "{{ sso_certificate_files_remote }}"
-    server_name: "{{ _sso_own_files.requirements.server_name or omit }}"
-    database_login: "{{ _sso_own_files.requirements.database_login or omit }}"
-    reached_at: "{{ _sso_own_files.requirements.reached_at }}"
-    usages: "{{ _sso_own_files.requirements.usages }}"
-  vars:
-    ansible_python_interpreter: "{{ sso_certificate_python }}"
+  holdfast.sso._with_python:
+    python: "{{ sso_certificate_python }}"
+    module: holdfast.sso.certificate_files
+    args:
+      certificate: "{{ _sso_own_files.sources.certificate }}"
+      key: "{{ _sso_own_files.sources.key }}"
+      ca: "{{ _sso_own_files.sources.ca }}"
+      remote: "{{ sso_certificate_files_remote }}"
+      server_name: "{{ _sso_own_files.requirements.server_name or omit }}"
+      database_login: "{{ _sso_own_files.requirements.database_login or omit }}"
+      reached_at: "{{ _sso_own_files.requirements.reached_at }}"
+      usages: "{{ _sso_own_files.requirements.usages }}"
 
 # This comes before the copies. With its earlier settings, the host could install the earlier files again.
 - name: Let this host install renewed files by itself, if they are on it

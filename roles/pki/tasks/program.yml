@@ -21,7 +21,7 @@
   register: __sso_program
 
 - name: Say what to do with the certificate
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_program_before + __sso_program.files + _sso_program_after }}"
   vars:
     _sso_program_before: ["{{ sso_program | lower }} has a certificate until {{ __sso_program.expires_on }}. Copy these files to its host:"]

@@ -1,10 +1,11 @@
 ---
 # If a server was removed and is added again, all servers still refuse its old key.
 - name: Read the private key on this host
-  community.crypto.openssl_privatekey_info:
-    path: "{{ _sso_certificate_key }}"
-  vars:
-    ansible_python_interpreter: "{{ sso_certificate_python }}"
+  holdfast.sso._with_python:
+    python: "{{ sso_certificate_python }}"
+    module: community.crypto.openssl_privatekey_info
+    args:
+      path: "{{ _sso_certificate_key }}"
   register: __sso_old_key
   failed_when: false  # there may be none yet
 

@@ -2,21 +2,20 @@
 # Moves the replacement of the CA to the step sso_ca_to, only on the control node. The role server decides about the order and the time.
 - name: Move the replacement of the CA to its next step
   run_once: true
-  delegate_to: localhost
-  vars: &control_node
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
   block:
     - name: Record the step
-      ansible.builtin.copy:
-        content: "{{ sso_ca_to }}\n"
-        dest: "{{ _sso_ca_rollover_file }}"
-        mode: "0644"
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.copy
+        args:
+          content: "{{ sso_ca_to }}\n"
+          dest: "{{ _sso_ca_rollover_file }}"
+          mode: "0644"
       when: sso_ca_to in ['trust', 'issue', 'drop']
 
     - name: Cancel the replacement, and go back to the old CA
-      ansible.builtin.file:
-        path: "{{ _sso_ca_rollover_file }}"
-        state: absent
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_ca_rollover_file }}"
+          state: absent
       when: sso_ca_to == 'undone'

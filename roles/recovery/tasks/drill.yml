@@ -7,16 +7,13 @@
   when: ansible_check_mode
 
 - name: Find the complete pairs of backup_environment.yml
-  ansible.builtin.find:
-    paths: "{{ _sso_environment_backup_dir }}"
-    patterns: manifest.json
-    recurse: true
-    depth: 2
-  delegate_to: localhost
-  vars: &control_node
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
+  holdfast.sso._on_control_node:
+    module: ansible.builtin.find
+    args:
+      paths: "{{ _sso_environment_backup_dir }}"
+      patterns: manifest.json
+      recurse: true
+      depth: 2
   register: __sso_pairs
   when: _sso_environment_backup_dir is directory
 
@@ -48,13 +45,13 @@
   when: _sso_drills_dump and (_sso_pair_directory == '' or _sso_secret == {})
 
 - name: Make the directory for reports on the control node
-  ansible.builtin.file:
-    path: "{{ _sso_drill_report_dir }}"
-    state: directory
-    mode: "0700"
+  holdfast.sso._on_control_node:
+    module: ansible.builtin.file
+    args:
+      path: "{{ _sso_drill_report_dir }}"
+      state: directory
+      mode: "0700"
   changed_when: false
-  delegate_to: localhost
-  vars: *control_node
 
 - name: Test the dump
   ansible.builtin.include_tasks: drill/dump.yml
@@ -74,21 +71,19 @@
     _sso_recoveries: "{{ query('ansible.builtin.fileglob', _sso_recoveries_dir ~ '/*.json') | sort if _sso_recoveries_dir is directory else [] }}"
 
 - name: Write the report, for programs and for people
-  ansible.builtin.copy:
-    content: "{{ (_sso_report | to_nice_json(sort_keys=false) ~ _sso_newline) if item == 'json' else lookup('ansible.builtin.template', 'drill.txt.j2') }}"
-    dest: "{{ _sso_drill_report }}.{{ item }}"
-    mode: "0600"
+  holdfast.sso._on_control_node:
+    module: ansible.builtin.copy
+    args:
+      content: "{{ (_sso_report | to_nice_json(sort_keys=false) ~ _sso_newline) if item == 'json' else lookup('ansible.builtin.template', 'drill.txt.j2') }}"
+      dest: "{{ _sso_drill_report }}.{{ item }}"
+      mode: "0600"
   loop: [json, txt]
   changed_when: false
   diff: false
-  delegate_to: localhost
-  vars: *control_node
 
 - name: Report
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-  vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'drill.txt.j2') }}"
+  holdfast.sso._report:
+    msg: "{{ lookup('ansible.builtin.template', 'drill.txt.j2') }}"
 
 - name: Fail if the environment could not be recovered
   holdfast.sso.refuse:

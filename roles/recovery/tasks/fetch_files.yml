@@ -2,15 +2,12 @@
 # Moves the files of the directory _sso_carry.from on _sso_carry.host to the directory _sso_carry.to on the control node. With
 # _sso_carry.copies, the host keeps them.
 - name: Make the directory on the control node
-  ansible.builtin.file:
-    path: "{{ _sso_carry.to }}"
-    state: directory
-    mode: "0700"
-  delegate_to: localhost
-  vars:
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
+  holdfast.sso._on_control_node:
+    module: ansible.builtin.file
+    args:
+      path: "{{ _sso_carry.to }}"
+      state: directory
+      mode: "0700"
   changed_when: false
 
 - name: Carry the files

@@ -34,7 +34,7 @@
       register: __sso_pair
 
     - name: Report
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg:
           - "{{ __sso_pair.directory }}: a dump of the SSO database and a backup of the master secret that opens it"
           - "  tested in a scratch place on {{ inventory_hostname }}: the backup decrypts {{ _sso_proof.proof.opened }} of

@@ -78,26 +78,23 @@
       recovered: "{{ {'proof': _sso_proved, 'taken': _sso_recovered.taken} }}"
   block:
     - name: Make the directory for reports on the control node
-      ansible.builtin.file:
-        path: "{{ _sso_recoveries_dir }}"
-        state: directory
-        mode: "0700"
-      delegate_to: localhost
-      vars: &control_node
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_recoveries_dir }}"
+          state: directory
+          mode: "0700"
 
     - name: Write the duration to a file
-      ansible.builtin.copy:
-        content: "{{ _sso_recovery_report | to_nice_json(sort_keys=false) }}\n"
-        dest: "{{ _sso_recoveries_dir }}/{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}.json"
-        mode: "0600"
-      delegate_to: localhost
-      vars: *control_node
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.copy
+        args:
+          content: "{{ _sso_recovery_report | to_nice_json(sort_keys=false) }}\n"
+          dest: "{{ _sso_recoveries_dir }}/{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}.json"
+          mode: "0600"
 
     - name: Report
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg:
           - "environment {{ _sso_proved.environment_id }} is recovered, as {{ sso_environment }}, in {{ _sso_recovery_report.seconds }} s"
           - "  servers: {{ ansible_play_hosts_all | sort | join(', ') }}; removed: {{ _sso_recovered.taken.removed_servers | join(', ') }}"

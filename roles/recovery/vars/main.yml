@@ -9,7 +9,6 @@ _sso_environment_backup_dir: "{{ sso_environment_backup_dir | holdfast.sso.full_
 # The variables of the host that has made the dump. backup_environment.yml puts this host into the group _sso_dumped.
 _sso_dumped: "{{ hostvars[groups['_sso_dumped'] | default([inventory_hostname]) | first] }}"
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
-_sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
 
 # Files here are in memory, so that no disk keeps them (see vars/main.yml of the role master).
 _sso_memory: /dev/shm

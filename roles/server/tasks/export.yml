@@ -21,15 +21,12 @@
       check_mode: false
 
     - name: Make the directory for it on the control node
-      ansible.builtin.file:
-        path: "{{ _sso_store_file | dirname }}"
-        state: directory
-        mode: "0700"
-      delegate_to: localhost
-      vars: &control_node
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_store_file | dirname }}"
+          state: directory
+          mode: "0700"
       # An existing directory keeps its mode.
       when: _sso_store_file | dirname is not ansible.builtin.directory
 
@@ -40,18 +37,18 @@
         flat: true
 
     - name: Keep it private on the control node
-      ansible.builtin.file:
-        path: "{{ _sso_store_file }}"
-        mode: "0600"
-      delegate_to: localhost
-      vars: *control_node
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_store_file }}"
+          mode: "0600"
       when: _sso_store_file is ansible.builtin.file
 
     - name: Write it to the disk of the control node
-      ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
-      delegate_to: localhost
-      vars: *control_node
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.command
+        args:
+          argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
       changed_when: false
       when: _sso_store_file is ansible.builtin.file
   always:

@@ -40,7 +40,7 @@
       when: __sso_store.path is defined
 
 - name: Show what was imported
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg:
       - "{{ 'would be added' if ansible_check_mode else 'added' }}: {{ _sso_imported.created }}"
       - "there already: {{ _sso_imported.unchanged }}"

@@ -9,8 +9,6 @@
 - name: Copy files of Enterprise Single Sign-On to this server, and import them
   become: true
   vars:
-    # Files with secret values exist only in memory, also while they are copied.
-    ansible_remote_tmp: /dev/shm
     _sso_on_server: "{{ __sso_original.path }}"
     _sso_lifetime: "{{ 600 + 10 * _sso_original_files | length }}"
   block:
@@ -82,7 +80,7 @@
         flat: true
 
     - name: Say that check mode does not write new accounts to the list
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "{{ _sso_original_accounts }} lacks accounts of these files. Run this once without --check: it adds them, for you to fill in"
       when: ansible_check_mode and 'next:' in __sso_original_listed.stdout
 
@@ -105,15 +103,12 @@
       register: __sso_original_import
 
     - name: Make a private directory on this control node for the tables for credentials
-      ansible.builtin.file:
-        path: "{{ _sso_original_accounts | dirname }}/mappings"
-        state: directory
-        mode: "0700"
-      delegate_to: localhost
-      vars:
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_original_accounts | dirname }}/mappings"
+          state: directory
+          mode: "0700"
       when: __sso_original_import.tables | length > 0
 
     - name: Copy the tables for credentials to this control node
@@ -134,5 +129,5 @@
       when: __sso_original.path is defined
 
 - name: Show what was imported
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ __sso_original_import.plan + [__sso_original_import.equal ~ ' applications are equal'] }}"

@@ -125,7 +125,6 @@ _sso_wheels: "{{ _sso_installation.wheels }}"
 _sso_home: "{{ _sso_installed_in }}"
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_left_out: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"
-_sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugin_type='callback', plugin_name='default') == 'yaml' }}"
 
 # What playbooks and other roles pass to this one.
 _sso_is_checked: false         # site.yml has run tasks/environment.yml

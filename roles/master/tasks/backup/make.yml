@@ -29,8 +29,6 @@
         dest: "{{ _sso_credential_on_host }}"
         lifetime: "{{ _sso_secret_lifetime }}"
         owner: "{{ _sso_master_operator }}"
-      vars:
-        ansible_remote_tmp: "{{ _sso_memory }}"
       when: not _sso_backup_recipients and _sso_backup_passphrase_file is file
       # The end of this block removes the copy, so the host does not change.
       changed_when: false

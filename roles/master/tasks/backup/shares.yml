@@ -34,13 +34,10 @@
       loop: "{{ _sso_backup_shares.holders.keys() | map('regex_replace', '$', '.age') | list + ['escrow.json'] }}"
 
     - name: Write them to the disk of the control node
-      ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
-      delegate_to: localhost
-      vars:
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.command
+        args:
+          argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
       changed_when: false
   always:
     - name: Remove them from the host
@@ -50,7 +47,7 @@
       changed_when: false
 
 - name: Explain what to do with the shares
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg:
       - "SHARES WERE MADE: {{ _sso_backup_dir }}/shares-{{ _sso_shares_name }} on this control node."
       - "{{ _sso_backup_shares.threshold }} of them open every backup from now on. Give each holder the file with their name, and delete it here."

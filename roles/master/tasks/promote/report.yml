@@ -16,10 +16,8 @@
   when: (_sso_promotion.becomes_standby or not _sso_promotion.is_listed) and not ansible_check_mode
 
 - name: Report
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-  vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'promotion.txt.j2') }}"
+  holdfast.sso._report:
+    msg: "{{ lookup('ansible.builtin.template', 'promotion.txt.j2') }}"
   run_once: true
 
 - name: Fail if a server that answers cannot encrypt and decrypt

@@ -18,8 +18,6 @@
       loop: "{{ [[_sso_chosen_backup.file, _sso_backup_on_host_for_restore]] + _sso_chosen_backup.openers.files | zip(_sso_credentials_on_host) | list }}"
       loop_control:
         label: "{{ item.1 }}"
-      vars:
-        ansible_remote_tmp: "{{ _sso_memory }}"
       changed_when: false
       # In check mode, ssod tests the backup too.
       check_mode: false

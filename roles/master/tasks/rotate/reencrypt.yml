@@ -1,7 +1,7 @@
 ---
 # This file includes itself, so that the run shows its progress.
 - name: Show the progress
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_rotation.left }} values are to be re-encrypted{{ _sso_rate_told }}"
   vars:
     _sso_rate: "{{ _sso_rotation.renewed / _sso_rotation.seconds if _sso_rotation.seconds | default(0) > 0 else 0 }}"

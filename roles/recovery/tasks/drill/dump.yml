@@ -6,18 +6,15 @@
     _sso_secret_protection: "{{ _sso_secret.protection }}"
 
 - name: Read the checksums of the files on the disk
-  ansible.builtin.stat:
-    path: "{{ item }}"
-    checksum_algorithm: sha256
+  holdfast.sso._on_control_node:
+    module: ansible.builtin.stat
+    args:
+      path: "{{ item }}"
+      checksum_algorithm: sha256
   loop:
     - "{{ _sso_pair_directory }}/{{ _sso_manifest.database.file }}"
     - "{{ _sso_pair_directory }}/{{ _sso_manifest.secret.file }}"
     - "{{ _sso_secret.path }}"
-  delegate_to: localhost
-  vars:
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    ansible_become: false
   register: __sso_drilled
 
 - name: Check the files

@@ -64,12 +64,9 @@
       changed_when: false
 
     - name: Remove the copy from the control node
-      ansible.builtin.file:
-        path: "{{ _sso_download_here }}"
-        state: absent
-      delegate_to: localhost
-      vars:
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_download_here }}"
+          state: absent
       changed_when: false

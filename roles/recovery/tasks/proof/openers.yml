@@ -9,6 +9,4 @@
   loop: "{{ _sso_opener.files | zip(_sso_openers) | list }}"
   loop_control:
     label: "{{ item.1 }}"
-  vars:
-    ansible_remote_tmp: "{{ _sso_memory }}"
   changed_when: false

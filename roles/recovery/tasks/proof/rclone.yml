@@ -12,8 +12,6 @@
     owner: root
     lifetime: 600  # a longer download is not disturbed, because rclone reads these files when it starts
   loop: "{{ [_sso_rclone_config] + __sso_rclone_files.paths }}"
-  vars:
-    ansible_remote_tmp: "{{ _sso_memory }}"
   changed_when: false
 
 - name: Put rclone into the scratch place, if the host has none

@@ -19,14 +19,14 @@
         reasons: "{{ _sso_recover_snapshot | holdfast.sso.snapshot_faults('sso_recover_snapshot', __sso_snapshot_fetch, _sso_proof) }}"
 
     - name: Show which snapshot is recovered
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "recovering from {{ _sso_source }}, which has the data of {{ _sso_fetched.taken_at | default('') }}"
       vars:
         _sso_source: "{{ _sso_recover_snapshot if _sso_recover_snapshot | holdfast.sso.full_path is file else _sso_fetched.source | default('') }}"
 
     # The installation may create some of them, so a missing one is refused only after it.
     - name: Show which groups the servers need
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "each server needs these Unix groups, or other names for them in sso_recover_principals: {{ _sso_groups | join(', ') }}"
       vars:
         _sso_groups: "{{ _sso_proof.proof.principals | select('match', 'group:') | map('regex_replace', '^group:', '') | list }}"

@@ -6,14 +6,11 @@
     _sso_opened_source: "{{ __sso_carried_to.path ~ '/' ~ _sso_copy.path | basename if _sso_is_carried else _sso_copy.path }}"
   block:
     - name: Make a directory for the copy on the control node
-      ansible.builtin.tempfile:
-        state: directory
-        suffix: .snapshot
-      delegate_to: localhost
-      vars: &control_node
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.tempfile
+        args:
+          state: directory
+          suffix: .snapshot
       register: __sso_carried_to
       changed_when: false
       when: _sso_is_carried
@@ -31,11 +28,11 @@
         _sso_chooses_opener: true
   always:
     - name: Remove the copy from the control node
-      ansible.builtin.file:
-        path: "{{ __sso_carried_to.path }}"
-        state: absent
-      delegate_to: localhost
-      vars: *control_node
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ __sso_carried_to.path }}"
+          state: absent
       changed_when: false
       when: __sso_carried_to.path is defined
 

@@ -75,14 +75,11 @@
       when: _sso_replaced_files | length > 0
 
     - name: Remove the unpacked files from the control node
-      ansible.builtin.file:
-        path: "{{ _sso_restore_dir }}"
-        state: absent
-      delegate_to: localhost
-      vars:
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ _sso_restore_dir }}"
+          state: absent
       changed_when: false
 
     - name: Report

@@ -12,7 +12,7 @@
   when: _sso_ca_step in ['', 'drop']
 
 - name: Show the progress of the replacement
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ 'the environment has one CA: no replacement is under way. It is still valid for ' ~ _sso_ca_days_left ~ ' days'
          if _sso_ca_step == '' or ansible_check_mode

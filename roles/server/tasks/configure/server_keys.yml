@@ -78,7 +78,7 @@
   run_once: true
 
 - name: Name the servers that lack the new list of keys
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ _sso_server_keys.missed | join(', ') }} did not get the list of keys, and would refuse a server with a new key: run
       renew_certificates.yml when it is back

@@ -31,14 +31,14 @@
   when: not ansible_check_mode
 
 - name: Report
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ sso_new_server ~ ' would be a server of the environment' if ansible_check_mode
          else sso_new_server ~ ' is a server of the environment: ' ~ __sso_added.server.sentence }}
   run_once: true
 
 - name: Name the database hosts that do not accept the new server yet
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ _sso_closed | join(', ') }} did not answer, and would not let {{ sso_new_server }} in after a failover: run this again when it is back
   vars:

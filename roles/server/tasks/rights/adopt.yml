@@ -13,7 +13,7 @@
   run_once: true
 
 - name: Say why the rights stay as they are
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_rights_plan.obstacle }}"
   run_once: true
   changed_when: _sso_rights_plan.would_change

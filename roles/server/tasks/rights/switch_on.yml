@@ -14,7 +14,7 @@
   changed_when: _sso_rights_plan.adopts and __sso_adoption is changed
 
 - name: Show the rows that were not signed
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ [_sso_heading] + __sso_adoption.adoption.lines }}"
   vars:
     _sso_heading: >-

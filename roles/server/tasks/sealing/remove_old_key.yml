@@ -48,7 +48,7 @@
   loop: "{{ _sso_sealing_previous }}"
 
 - name: Explain what is still on the token
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       {{ inventory_hostname }} seals without its token now. The key is still on the token: delete it there, with
       `pkcs11-tool --login --delete-object --type secrkey --label ...`, if no other copy of this host's disk is to be opened with it

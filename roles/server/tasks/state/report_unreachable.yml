@@ -1,9 +1,7 @@
 ---
 # Ansible ends with exit code 4 if a host did not answer, and with 2 if a host failed. So a run that left out a host has not succeeded.
 - name: Name the hosts that were left out
-  ansible.builtin.debug:
-    msg: "{{ _sso_table if _sso_output_is_yaml else _sso_table.splitlines() }}"
-  vars:
-    _sso_table: "{{ lookup('ansible.builtin.template', 'unreachable.txt.j2') }}"
+  holdfast.sso._report:
+    msg: "{{ lookup('ansible.builtin.template', 'unreachable.txt.j2') }}"
   run_once: true
   when: _sso_left_out | length > 0
