@@ -26,7 +26,7 @@
       ansible.builtin.copy:
         content: >-
           {{ {'hosts': _scenario.platforms, 'redfish': _scenario.driver.redfish | default(false),
-              'names': _scenario.driver.names | default(false)} | to_nice_json }}
+              'names': _scenario.driver.names | default(false), 'team': _scenario.driver.team | default(false)} | to_nice_json }}
         dest: "{{ _run_directory }}/hosts.json"
         mode: "0644"
 

@@ -50,6 +50,14 @@ def add_login(root: Path, user: str, password: str, sudoers: Sequence[str], user
     write(root / "etc/sudoers.d/testhosts", "\n".join(lines) + "\n", 0o440)
 
 
+def restrict_login(root: Path, user: str) -> None:
+    """Let a user of `add_login` become only root, without the sbin directories on the PATH. Both get the umask 077."""
+    sudoers = root / "etc/sudoers.d/testhosts"
+    defaults = 'Defaults secure_path="/usr/local/bin:/usr/bin:/bin", umask=0077\n'
+    write(sudoers, defaults + sudoers.read_text().replace("(ALL:ALL)", "(root)"), 0o440)
+    write(root / "home" / user / ".bashrc", "umask 077\n")  # bash also reads this file for a command of ssh
+
+
 def set_locale(root: Path, locale: str) -> None:
     """Create a locale, and make it the default for all services and logins."""
     language, _dot, encoding = locale.partition(".")

@@ -37,6 +37,15 @@ READY_TIMEOUT = 180.0
 STOP_TIMEOUT = 90.0
 # The last part of the addresses that a cluster may move between hosts.
 FLOATING = (201, 202)
+DEBIAN_OWN_ADDRESS = "127.0.1.1"
+ALIAS_SUFFIX = "-via-bastion"
+# What a team must set if ansible_host is only for ssh. The servers of a database cluster use its floating address.
+TEAM_VARIABLES = {
+    "sso_address": "{{ testhosts_host | holdfast.sso.host_port(sso_port | default(7443) | int) }}",
+    "sso_cluster_link_address": "{{ testhosts_host }}",
+    "sso_database_member_address": "{{ testhosts_host }}",
+    "sso_database_host": "{{ hostvars[groups.sso_database[0]].testhosts_host if groups.sso_database | default([]) | length == 1 else '' }}",
+}
 
 
 @dataclass(frozen=True)
@@ -91,6 +100,7 @@ class Environment:
         self.hosts: tuple[Host, ...] = ()
         self.redfish = False
         self.names = False
+        self.team = False
         record = self.directory / "env.json"
         if record.exists():
             data = json.loads(record.read_text())
@@ -98,6 +108,7 @@ class Environment:
             self.hosts = tuple(_read_host(row) for row in data["hosts"])
             self.redfish = data.get("redfish", False)
             self.names = data.get("names", False)
+            self.team = data.get("team", False)
 
     # --- the whole environment
 
@@ -105,6 +116,9 @@ class Environment:
         """Create and start everything that is missing."""
         self.redfish = self.redfish or specs.redfish
         self.names = self.names or specs.names
+        if self.hosts and self.team != specs.team:
+            raise UsageError(f"the option team changes the disks of {self.name!r}: run `testhosts down {self.name}` first")
+        self.team = specs.team
         number = self._register_hosts(specs.hosts)
         pairs = sorted({(host.release, host.layers) for host in self.hosts if not host.image})
         built = dict(zip(pairs, _parallel(lambda pair: images.build_image(*pair), pairs), strict=True))
@@ -289,6 +303,8 @@ class Environment:
             disks.prepare(root, host.name, host.address, network.network_of(self.number), *keys)
             if host.user != "root":
                 disks.add_login(root, host.user, host.password, host.sudoers, keys[1])
+                if self.team:
+                    disks.restrict_login(root, host.user)
             if host.locale:
                 disks.set_locale(root, host.locale)
             (host_dir / "prepared").touch()
@@ -305,7 +321,8 @@ class Environment:
 
     def _write_hosts_and_trust(self, host: Host) -> None:
         """Give the host the names of the other hosts, and the CA that it must trust."""
-        disks.write_hosts_file(self._root(host), {host.address: host.name for host in self.hosts})
+        names = {DEBIAN_OWN_ADDRESS if self.team and each.name == host.name else each.address: each.name for each in self.hosts}
+        disks.write_hosts_file(self._root(host), names)
         if self.redfish:
             disks.trust(self._root(host), bmc.authority(self.directory))
 
@@ -320,12 +337,15 @@ class Environment:
         variables = {
             "testhosts_network": str(network_),
             "testhosts_floating": [f"{network_[last]}/{network_.prefixlen}" for last in FLOATING],
+            **(TEAM_VARIABLES if self.team else {}),
         }
         hosts = []
         for host in self.hosts:
             own: dict[str, object] = {"ansible_host": str(network.ipv6_of(host.address)) if host.ipv6 else host.address}
             if self.names:
                 own["ansible_host"] = host.name
+            if self.team:
+                own = {"ansible_host": host.name + ALIAS_SUFFIX, "testhosts_host": own["ansible_host"], "testhosts_address": host.address}
             if host.user != "root":
                 own["ansible_user"] = host.user
             if host.password:
@@ -333,8 +353,9 @@ class Environment:
             if self.redfish:
                 own["testhosts_redfish"] = bmc.fence_parameters(self.directory, str(network_[1]), host.name)
             hosts.append(access.InventoryHost(host.name, host.groups, own))
-        if self.names:
-            access.write_names(self.directory, {host.name: host.address for host in self.hosts})
+        if self.names or self.team:
+            suffix = ALIAS_SUFFIX if self.team else ""
+            access.write_names(self.directory, {host.name + suffix: host.address for host in self.hosts})
         return access.write_inventory(self.directory, variables, hosts)
 
     def _is_ready(self, host: Host, limit: int) -> bool:
@@ -379,7 +400,7 @@ class Environment:
 
     def _save(self) -> None:
         self.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
-        switches = {"redfish": self.redfish, "names": self.names}
+        switches = {"redfish": self.redfish, "names": self.names, "team": self.team}
         record = {"number": self.number, **switches, "hosts": [asdict(host) for host in self.hosts]}
         write(self.directory / "env.json", json.dumps(record, indent=2) + "\n")
 

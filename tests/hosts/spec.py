@@ -14,7 +14,8 @@ from .images import LAYERS, RELEASES
 NAME = re.compile(r"[a-z]([a-z0-9-]{0,30}[a-z0-9])?")
 GROUP = re.compile(r"[a-z_][a-z0-9_]*")
 FIELDS = {"name", "release", "layers", "groups", "realtime", "disk", "ipv6", "user", "password", "sudoers", "locale", "priority"}
-SWITCHES = ("redfish", "names")  # options of the environment
+SWITCHES = ("redfish", "names", "team")  # options of the environment
+TEAM_USER = "admin"
 MIN_DISK_SIZE = 64
 # Hosts have addresses from .11 on. Those from .201 on are for addresses that move between hosts.
 MAX_HOSTS = 190
@@ -49,12 +50,14 @@ class HostSpec:
 @dataclass(frozen=True)
 class Specification:
     """The description of an environment. With `redfish`, it gets a management controller that switches the power of its hosts. With
-    `names`, its inventory contains the hosts' names instead of their addresses.
+    `names`, its inventory contains the hosts' names instead of their addresses. With `team`, Ansible reaches the hosts through ssh
+    aliases and a strict sudo, as README.md describes.
     """
 
     hosts: tuple[HostSpec, ...]
     redfish: bool = False
     names: bool = False
+    team: bool = False
 
 
 def check_environment_name(name: str) -> str:
@@ -78,7 +81,7 @@ def read_spec(path: Path) -> Specification:
     errors = [f"unknown field {field!r}" for field in sorted(set(data) - {"hosts", *SWITCHES})]
     switches = {name: data.get(name, False) for name in SWITCHES}
     errors += [f"{name} must be true or false" for name, value in switches.items() if not isinstance(value, bool)]
-    hosts = tuple(_read_host(row, errors) for row in rows)
+    hosts = tuple(_read_host(row, errors, TEAM_USER if switches["team"] else "") for row in rows)
     names = [host.name for host in hosts]
     errors += [f"host {name!r} is named twice" for name in sorted({n for n in names if names.count(n) > 1})]
     if len(hosts) > MAX_HOSTS:
@@ -88,8 +91,8 @@ def read_spec(path: Path) -> Specification:
     return Specification(hosts, **switches)
 
 
-def _read_host(row: Any, errors: list[str]) -> HostSpec:
-    row = row if isinstance(row, dict) else {}
+def _read_host(row: Any, errors: list[str], default_user: str) -> HostSpec:
+    row = {"user": default_user} | (row if isinstance(row, dict) else {})
     name, release = str(row.get("name", "")), str(row.get("release", ""))
     if not NAME.fullmatch(name):
         errors.append(f"host name {name!r}: use lower-case letters, digits and '-', starting with a letter")

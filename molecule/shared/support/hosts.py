@@ -60,7 +60,8 @@ class Hosts:
         self.are_containers = not (state / "existing-hosts").exists()
 
     def address(self, host: str) -> str:
-        return str(self.variables[host]["ansible_host"])
+        variables = self.variables[host]
+        return str(variables.get("testhosts_address", variables["ansible_host"]))
 
     # --- the shell
 
