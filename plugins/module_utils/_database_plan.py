@@ -55,6 +55,13 @@ def read_logins(lines: t.Iterable[str]) -> dict[str, str]:
     return {line.split('"')[1]: line for line in lines if line.count('"') == 2}
 
 
+def encoding_errors(found: t.Mapping[str, t.Any], name: str) -> list[str]:
+    """Refuse an existing database with another encoding, which PostgreSQL cannot change. `found` is as for `is_database_complete`."""
+    if found["database"] is None or found["database"]["encoding"] == "UTF8":
+        return []
+    return [f"the database {name} exists with the encoding {found['database']['encoding']}, and ssod needs UTF8: rename it, or drop it if nobody needs it"]
+
+
 def is_database_complete(found: t.Mapping[str, t.Any], owner: str, session: t.Mapping[str, str]) -> bool:
     """Whether the SSO database and its owner are as the role makes them. `found` has the rows of both, or None for a missing one."""
     role, database = found["role"], found["database"]

@@ -22,7 +22,7 @@ description:
     next run completes an interrupted one.
   - The task fails if other settings keep SSO servers out, or if settings of the SSO database would take something away from programs that
     use other databases of this PostgreSQL. The message names the line that is the cause.
-  - The module writes no file. The role C(database) uses it on the database's host, as the user C(postgres).
+  - The module writes no file. The role C(database) uses it on the database's host, as root.
 options:
   data_directory:
     description: The data directory of the PostgreSQL cluster. It shows whether PostgreSQL runs, and on which port.
@@ -73,7 +73,6 @@ EXAMPLES = r"""
     settings: {port: 5432, max_connections: 300}
     database: sso
   become: true
-  become_user: postgres
 """
 
 RETURN = r"""

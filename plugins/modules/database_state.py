@@ -27,7 +27,7 @@ options:
     default: ""
   packages:
     description:
-      - Packages that the caller installs if they are missing, together with C(sudo).
+      - Packages that the caller installs if they are missing.
       - The first one has PostgreSQL's server. If it is missing, the cluster may be too. With dnf, it is needed only if there is no cluster.
     type: list
     elements: str
@@ -163,6 +163,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import (
     choose_cluster,
     cluster_choice_error,
+    encoding_errors,
     has_block,
     is_database_complete,
     missing_packages,
@@ -225,13 +226,11 @@ def find_missing_packages(module: AnsibleModule, shell: Shell, has_cluster: bool
     packages = module.params["packages"]
     if not packages:
         return []
-    # Ansible needs sudo to become postgres, even as root. Look for the program, because several packages contain it.
-    sudo = [] if module.get_bin_path("sudo") else ["sudo"]
     if module.params["package_manager"] == "dnf":
         others = [name for name in packages[1:] if module.run_command(["rpm", "--query", "--whatprovides", name])[0] != 0]
-        return ([] if has_cluster else packages[:1]) + others + sudo
+        return ([] if has_cluster else packages[:1]) + others
     statuses = shell("dpkg-query --show '--showformat=${Package} ${db:Status-Status}\\n' " + shlex.join(packages))
-    return missing_packages(packages, statuses, _read_text("/var/lib/apt/extended_states")) + sudo
+    return missing_packages(packages, statuses, _read_text("/var/lib/apt/extended_states"))
 
 
 def find_unprepared(shell: Shell, cluster: PostgresCluster) -> list[str]:
@@ -250,7 +249,8 @@ def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, exp
     """Look at what is running, not at what this run has changed. After an interrupted run, PostgreSQL may not have read its files yet."""
     desired = DesiredPostgresSettings({name: str(value) for name, value in expected["settings"].items()}, file, expected["database"])
     state, row = read_postgres_state(postgresql, desired)
-    if errors := postgres_settings_errors(state, desired):
+    found = json.loads(postgresql.query(SSO_DATABASE_QUERY % expected))
+    if errors := [*postgres_settings_errors(state, desired), *encoding_errors(found, expected["database"])]:
         module.fail_json(msg=POSTGRES_REFUSAL, refusals=errors)
     for warning in postgres_settings_warnings(state, desired):
         module.warn(warning)
@@ -258,7 +258,7 @@ def compare_server(module: AnsibleModule, postgresql: PostgreSQL, file: str, exp
         "changed": bool(files_needing_reload(state) or settings_needing_restart(state, desired)),
         "running": True,
         "paths": {name: state.effective[name] for name in ("hba_file", "ident_file")},
-        "has_database": is_database_complete(json.loads(postgresql.query(SSO_DATABASE_QUERY % expected)), expected["owner"], expected["session"]),
+        "has_database": is_database_complete(found, expected["owner"], expected["session"]),
         "encoding": row["encoding"],
         "databases": sorted(state.databases),
     }

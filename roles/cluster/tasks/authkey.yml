@@ -8,7 +8,7 @@
 
 - name: Make the key, on one member
   ansible.builtin.command:
-    argv: [corosync-keygen, -k, "{{ _sso_authkey }}"]
+    argv: [/usr/sbin/corosync-keygen, -k, "{{ _sso_authkey }}"]
     creates: "{{ _sso_authkey }}"
   run_once: true
   delegate_to: "{{ inventory_hostname }}"

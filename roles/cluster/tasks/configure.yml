@@ -15,19 +15,20 @@
       register: __sso_removed
       changed_when: __sso_removed.stdout != ''
 
-- name: Make the directories for additions to the units
+- name: Make the directories for our program and for additions to the units
   ansible.builtin.file:
-    path: /etc/systemd/system/{{ item }}.service.d
+    path: "{{ item }}"
     state: directory
+    owner: root
+    group: root
     mode: "0755"
-  loop: [corosync, pacemaker]
+  loop: ["{{ _sso_cluster_guard | dirname }}", /etc/systemd/system/corosync.service.d, /etc/systemd/system/pacemaker.service.d]
 
 - name: Install the program that keeps a removed server out of the cluster
   ansible.builtin.copy:
     src: sso-cluster-guard
     dest: "{{ _sso_cluster_guard | dirname }}/"
     mode: "0755"
-    directory_mode: "0755"
 
 - name: Install its unit
   ansible.builtin.copy:
@@ -70,4 +71,4 @@
     src: corosync.conf.j2
     dest: "{{ _sso_corosync_config }}"
     mode: "0644"
-    validate: corosync -t -c %s
+    validate: /usr/sbin/corosync -t -c %s

@@ -11,8 +11,8 @@
 
 - name: Check whether the cluster can fence each member from here
   ansible.builtin.shell: |
-    crm_mon --one-shot --output-as=xml
-    for name in {{ _sso_members | difference([inventory_hostname]) | sort | join(' ') }}; do stonith_admin --list "$name"; done
+    /usr/sbin/crm_mon --one-shot --output-as=xml
+    for name in {{ _sso_members | difference([inventory_hostname]) | sort | join(' ') }}; do /usr/sbin/stonith_admin --list "$name"; done
   register: __sso_fencing
   until: _sso_faults | length == 0
   retries: 15

@@ -34,8 +34,8 @@
         cat >{{ _sso_qdevice_database | dirname }}/qnetd-cacert.crt
         rm -rf {{ _sso_qdevice_database }}
         {
-          corosync-qdevice-net-certutil -i -c {{ _sso_qdevice_database | dirname }}/qnetd-cacert.crt
-          corosync-qdevice-net-certutil -r -n {{ sso_cluster_name }}
+          /usr/sbin/corosync-qdevice-net-certutil -i -c {{ _sso_qdevice_database | dirname }}/qnetd-cacert.crt
+          /usr/sbin/corosync-qdevice-net-certutil -r -n {{ sso_cluster_name }}
         } >&2
         base64 {{ _sso_qdevice_database }}/qdevice-net-node.crq
       args:
@@ -64,7 +64,7 @@
         set -e
         cd {{ _sso_qdevice_database }}
         base64 --decode >cluster.crt
-        corosync-qdevice-net-certutil -M -c cluster.crt
+        /usr/sbin/corosync-qdevice-net-certutil -M -c cluster.crt
         # Delete the .p12 file too. It contains this key for other members, but they have their own.
         rm -f qdevice-net-node.p12 qdevice-net-node.crq cluster.crt
         systemctl try-restart corosync-qdevice.service

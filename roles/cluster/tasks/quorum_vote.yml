@@ -1,7 +1,7 @@
 ---
 - name: Check how this member is connected to the quorum device
   ansible.builtin.command:
-    argv: [corosync-qdevice-tool, -sv]
+    argv: [/usr/sbin/corosync-qdevice-tool, -sv]
   register: __sso_vote
   check_mode: false
   changed_when: false
@@ -21,7 +21,7 @@
 
 - name: Wait for the quorum device's vote
   ansible.builtin.command:
-    argv: [corosync-qdevice-tool, -s]
+    argv: [/usr/sbin/corosync-qdevice-tool, -s]
   register: __sso_vote
   until: __sso_vote.stdout is search('State:\\s+Connected')
   retries: 15

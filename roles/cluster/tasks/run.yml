@@ -42,7 +42,7 @@
     # This notifies all members. If it happens twice, nothing changes the second time.
     - name: Make Corosync read its configuration
       ansible.builtin.command:
-        argv: [corosync-cfgtool, -R]
+        argv: [/usr/sbin/corosync-cfgtool, -R]
       throttle: 1
       changed_when: true
 
@@ -66,7 +66,7 @@
 
 - name: Wait until every member sees all of them online, with a quorum
   ansible.builtin.command:
-    argv: [crm_mon, --one-shot, --output-as=xml]
+    argv: [/usr/sbin/crm_mon, --one-shot, --output-as=xml]
   register: __sso_formed
   until: _sso_faults | length == 0
   retries: "{{ sso_cluster_start_timeout }}"

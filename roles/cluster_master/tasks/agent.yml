@@ -1,4 +1,13 @@
 ---
+- name: Make the directories for the resource agent and the check of the cluster
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: directory
+    owner: root
+    group: root
+    mode: "0755"
+  loop: ["{{ _sso_agent_directory }}", "{{ _sso_check_program | dirname }}"]
+
 - name: Install the resource agent ocf:holdfast:sso-master
   ansible.builtin.copy:
     src: sso-master
@@ -6,15 +15,8 @@
     owner: root
     group: root
     mode: "0755"
-    directory_mode: "0755"
 
 # Access to Pacemaker would show the passwords of the fence devices. So ssoctl gets only the result of this program, through a socket.
-- name: Make the directory for the check of the cluster
-  ansible.builtin.file:
-    path: "{{ _sso_check_program | dirname }}"
-    state: directory
-    mode: "0755"
-
 - name: Install the check of the cluster
   ansible.builtin.copy:
     src: "{{ role_path }}/../../plugins/module_utils/_pacemaker/failover.py"

@@ -1,6 +1,6 @@
 ---
 - name: Ask the cluster for its state and its name of this host
-  ansible.builtin.shell: crm_mon --one-shot --output-as=xml && crm_node --name
+  ansible.builtin.shell: /usr/sbin/crm_mon --one-shot --output-as=xml && /usr/sbin/crm_node --name
   register: __sso_cluster
   check_mode: false
   changed_when: false

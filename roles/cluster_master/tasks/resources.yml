@@ -10,7 +10,7 @@
 
 - name: Make Pacemaker retry a member that had no agent
   ansible.builtin.command:
-    argv: [crm_resource, --refresh, --resource, sso-master, --node, "{{ __sso_cluster.stdout_lines[-1] }}"]
+    argv: [/usr/sbin/crm_resource, --refresh, --resource, sso-master, --node, "{{ __sso_cluster.stdout_lines[-1] }}"]
   changed_when: true
   when: inventory_hostname in _sso_master_cluster.given_up
 

@@ -7,12 +7,6 @@
     settings: "{{ _sso_database_settings }}"
     database: "{{ _sso_database }}"
     state: loaded
-  become: true
-  become_user: postgres
-  vars:
-    ansible_remote_tmp: /tmp
-    ansible_become_user: postgres
-    ansible_python_interpreter: /usr/bin/python3
   register: __sso_database_loaded
   # A member of a database cluster may be down. Pacemaker starts it.
   when: _sso_database_runs | default(true)

@@ -22,6 +22,6 @@
     _sso_renewal:
       service: postgresql
       # Pacemaker may run PostgreSQL instead of systemd. pg_ctl's status is 3 if PostgreSQL is stopped.
-      reload: [runuser, -u, postgres, --, sh, -c, '"$0" reload -D "$1" || { "$0" status -D "$1"; [ $? = 3 ]; }',
+      reload: [/usr/sbin/runuser, -u, postgres, --, sh, -c, '"$0" reload -D "$1" || { "$0" status -D "$1"; [ $? = 3 ]; }',
                "{{ _sso_database_binaries }}/pg_ctl", "{{ _sso_cluster.data_directory }}"]
       flag: "{{ _sso_database_configuration }}/conf.d/holdfast-not-renewed.conf"

@@ -20,21 +20,13 @@
   ansible.builtin.meta: flush_handlers
 
 - name: Close the connections of a removed server
-  become: true
-  become_user: postgres
-  vars:
-    ansible_remote_tmp: /tmp
-    ansible_become_user: postgres
-    ansible_python_interpreter: /usr/bin/python3
-  community.postgresql.postgresql_query:
-    login_db: postgres
-    login_port: "{{ _sso_cluster.port }}"
-    query: >-
+  ansible.builtin.command:
+    argv: "{{ _sso_psql + ['--port=' ~ _sso_cluster.port, '--set=server=' ~ sso_removed_server] }}"
+    stdin: >-
       SELECT pg_terminate_backend(s.pid) FROM pg_stat_ssl s JOIN pg_stat_activity a USING (pid)
-      WHERE a.usename = %s AND s.client_dn LIKE %s
-    positional_args: ["{{ _sso_database_role }}", "%CN={{ sso_removed_server | default('', true) }}"]
+      WHERE a.usename = '{{ _sso_database_role }}' AND s.client_dn LIKE '%CN=' || :'server'
   register: __sso_ended
-  changed_when: __sso_ended.query_result | length > 0
+  changed_when: __sso_ended.stdout != ''
   when:
     - sso_removed_server | default('', true) != ''
     - not ansible_check_mode

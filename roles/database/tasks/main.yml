@@ -34,5 +34,4 @@
       ansible.builtin.include_tasks: sso_database.yml
       when:
         - not __sso_database_state.has_database
-        # Check mode has not started PostgreSQL, and has not installed the package with which Ansible connects to it.
-        - not ansible_check_mode or (__sso_database_state.running and not __sso_database_state.missing_packages)
+        - not ansible_check_mode or __sso_database_state.running  # check mode has not started PostgreSQL

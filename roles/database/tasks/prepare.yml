@@ -2,8 +2,8 @@
 # Does what Debian's package does by itself, and Red Hat's does not.
 - name: Make the data directory
   ansible.builtin.command:
-    argv: [runuser, -u, postgres, --, "{{ _sso_database_binaries }}/initdb", --pgdata, "{{ _sso_cluster.data_directory }}", --encoding=UTF8,
-           --locale=C.UTF-8, --auth-local=peer, --auth-host=scram-sha-256]
+    argv: [/usr/sbin/runuser, -u, postgres, --, "{{ _sso_database_binaries }}/initdb", --pgdata, "{{ _sso_cluster.data_directory }}",
+           --encoding=UTF8, --locale=C.UTF-8, --auth-local=peer, --auth-host=scram-sha-256]
     chdir: /
     creates: "{{ _sso_cluster.data_directory }}/PG_VERSION"
 

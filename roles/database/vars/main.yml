@@ -48,6 +48,6 @@ _sso_database_session:
   lock_timeout: "0"
   statement_timeout: "0"
   search_path: public
-# The sort order of C never changes, so no upgrade of the operating system damages an index. It also fits every encoding.
-# The database keeps the locale that it was made with.
-_sso_database_locale: "{{ '' if _sso_database in __sso_database_state.databases | default([]) else 'C' }}"
+# Ansible becomes only root. Becoming another user would need more of sudo, and pipelining or the package acl.
+_sso_as_postgres: [/usr/sbin/runuser, -u, postgres, --, env, --chdir=/]
+_sso_psql: "{{ _sso_as_postgres + [_sso_database_binaries ~ '/psql', '-XAt', '--no-password', '--set=ON_ERROR_STOP=1', '--dbname=postgres'] }}"

@@ -30,8 +30,8 @@
   ansible.builtin.shell:
     cmd: |
       cd /
-      runuser -u postgres -- {{ _sso_remaining.binaries }}/pg_ctl status -D {{ _sso_remaining.data | quote }} >/dev/null || exit 0
-      timeout 60 runuser -u postgres -- {{ _sso_remaining.binaries }}/psql -XAtq -v ON_ERROR_STOP=1 -p {{ _sso_remaining.port }} \
+      /usr/sbin/runuser -u postgres -- {{ _sso_remaining.binaries }}/pg_ctl status -D {{ _sso_remaining.data | quote }} >/dev/null || exit 0
+      timeout 60 /usr/sbin/runuser -u postgres -- {{ _sso_remaining.binaries }}/psql -XAtq -v ON_ERROR_STOP=1 -p {{ _sso_remaining.port }} \
         -v member={{ _sso_member_step.member | quote }}
     stdin: |
       SELECT pg_reload_conf();

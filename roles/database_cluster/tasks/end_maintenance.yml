@@ -1,6 +1,6 @@
 ---
 - name: Make Pacemaker monitor this member again
   ansible.builtin.command:
-    argv: [crm_attribute, --node, "{{ inventory_hostname }}", --lifetime, reboot, --name, "{{ item }}", --delete]
+    argv: [/usr/sbin/crm_attribute, --node, "{{ inventory_hostname }}", --lifetime, reboot, --name, "{{ item }}", --delete]
   loop: [maintenance, "{{ _sso_restart_mark }}"]
   changed_when: true

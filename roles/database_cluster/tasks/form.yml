@@ -45,10 +45,7 @@
 
 - name: Copy the first member's data to the others
   ansible.builtin.command:
-    argv: ["{{ _sso_database_rejoin }}"]
-  become: true
-  become_user: postgres
-  vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+    argv: "{{ _sso_as_postgres + [_sso_database_rejoin] }}"
   register: __sso_copied
   changed_when: "'clone' in __sso_copied.stdout"
   when: inventory_hostname != _sso_data.origin

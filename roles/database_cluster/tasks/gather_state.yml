@@ -6,7 +6,7 @@
 
 - name: Check whether Pacemaker runs the database, and whether this member is new, on standby, or its restart was interrupted
   ansible.builtin.command:
-    argv: [cibadmin, --query, --xpath, "{{ _sso_paths | join('|') }}"]
+    argv: [/usr/sbin/cibadmin, --query, --xpath, "{{ _sso_paths | join('|') }}"]
   vars:
     _sso_paths:
       - //primitive[@id='sso-database']

@@ -5,7 +5,7 @@
   ansible.builtin.shell: |
     set -e
     cd {{ _sso_remaining.data | quote }}
-    control() { runuser -u postgres -- {{ _sso_remaining.binaries }}/pg_ctl --pgdata {{ _sso_remaining.configuration | quote }} --timeout 600 "$@"; }
+    control() { /usr/sbin/runuser -u postgres -- {{ _sso_remaining.binaries }}/pg_ctl --pgdata {{ _sso_remaining.configuration | quote }} --timeout 600 "$@"; }
     if [ -e standby.signal ]; then
       control status || control start --log /var/log/postgresql/sso-rebuild.log --options "-c listen_addresses='' -c primary_conninfo=''"
       control promote

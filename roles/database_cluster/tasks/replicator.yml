@@ -1,13 +1,10 @@
 ---
 - name: Make the login for replication, with the rights for rewinds and elections
   ansible.builtin.command:
-    argv: ["{{ _sso_database_binaries }}/psql", --no-psqlrc, --no-align, --tuples-only, --set, ON_ERROR_STOP=1, --port, "{{ sso_database_port }}"]
+    argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int] }}"
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"
   environment:
     PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }}"
-  become: true
-  become_user: postgres
-  vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
   timeout: 120  # a write waits for the standbys
   register: __sso_replicator
   check_mode: false

@@ -4,25 +4,22 @@
   block:
     - name: Find the members that follow the primary
       ansible.builtin.command:
-        argv: ["{{ _sso_database_binaries }}/psql", -XAtq, --port, "{{ sso_database_port }}", --command,
-               "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY flush_lsn DESC"]
-      become: true
-      become_user: postgres
-      vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+        argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int] }}"
+        stdin: SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY flush_lsn DESC
       register: __sso_followers
       failed_when: __sso_followers is failed or __sso_followers.stdout == ''
       changed_when: false
 
     - name: Read the bans
       ansible.builtin.command:
-        argv: [crm_mon, --output-as=xml]
+        argv: [/usr/sbin/crm_mon, --output-as=xml]
       register: __sso_bans
       changed_when: false
 
     # A move would end the ban of its target. If all are banned, the primary restarts where it is.
     - name: Move the role of primary
       ansible.builtin.command:
-        argv: [crm_resource, --move, --resource, sso-database-clone, --promoted, --node, "{{ _sso_successors[0] }}",
+        argv: [/usr/sbin/crm_resource, --move, --resource, sso-database-clone, --promoted, --node, "{{ _sso_successors[0] }}",
                --lifetime, PT10M]  # if this run is interrupted, the constraint still expires
       vars:
         _sso_banned: "{{ __sso_bans.stdout | regex_findall('<ban [^>]*resource=\"sso-database(?:-clone)?\" node=\"([^\"]+)\"') }}"
@@ -33,13 +30,13 @@
 
     - name: Wait until it has moved
       ansible.builtin.command:
-        argv: [crm_resource, --wait, --timeout, "120"]
+        argv: [/usr/sbin/crm_resource, --wait, --timeout, "120"]
       changed_when: false
   always:
     # `crm_resource --clear` would also remove the bans that people have set.
     - name: Let the cluster choose again
       ansible.builtin.command:
-        argv: [cibadmin, --delete, --scope, constraints, --xml-text, '<rsc_location id="cli-prefer-sso-database-clone"/>']
+        argv: [/usr/sbin/cibadmin, --delete, --scope, constraints, --xml-text, '<rsc_location id="cli-prefer-sso-database-clone"/>']
       when: __sso_moved is defined and __sso_moved is not skipped
       changed_when: true
 

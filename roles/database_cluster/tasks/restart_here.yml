@@ -6,22 +6,19 @@
     # The first attribute records that this role has set the second one, `maintenance`. So after an interruption, the next run removes both.
     - name: Make Pacemaker ignore this member
       ansible.builtin.command:
-        argv: [crm_attribute, --node, "{{ inventory_hostname }}", --lifetime, reboot, --name, "{{ item }}", --update, "true"]
+        argv: [/usr/sbin/crm_attribute, --node, "{{ inventory_hostname }}", --lifetime, reboot, --name, "{{ item }}", --update, "true"]
       loop: ["{{ _sso_restart_mark }}", maintenance]
       changed_when: true
 
     - name: Wait until Pacemaker ignores it
       ansible.builtin.command:
-        argv: [crm_resource, --wait, --timeout, "60"]
+        argv: [/usr/sbin/crm_resource, --wait, --timeout, "60"]
       changed_when: false
 
     # If a setting such as max_connections was lowered, a standby needs the old value until the WAL shows that the primary uses the new one.
     - name: Wait until PostgreSQL would start with the present configuration
       ansible.builtin.command:
-        argv: ["{{ _sso_database_settings_tool }}", --may-restart]
-      become: true
-      become_user: postgres
-      vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+        argv: "{{ _sso_as_postgres + [_sso_database_settings_tool, '--may-restart'] }}"
       register: __sso_startable
       until: __sso_startable is not failed
       retries: 30
@@ -42,10 +39,7 @@
 
 - name: Wait until this member is the primary or follows it again
   ansible.builtin.command:
-    argv: ["{{ _sso_database_binaries }}/psql", -XAtq, --port, "{{ sso_database_port }}", --dbname, postgres, --command, "{{ _sso_database_part }}"]
-  become: true
-  become_user: postgres
-  vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+    argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
   register: __sso_follows
   until: __sso_follows.stdout | default('') | trim != ''
   retries: 30

@@ -46,16 +46,13 @@
 
     - name: Make Pacemaker retry what it has given up here
       ansible.builtin.command:
-        argv: [crm_resource, --cleanup, --resource, sso-database, --node, "{{ inventory_hostname }}"]
+        argv: [/usr/sbin/crm_resource, --cleanup, --resource, sso-database, --node, "{{ inventory_hostname }}"]
       changed_when: true
       when: __sso_copy.stdout_lines | intersect(['primary', 'streams']) | length == 0
 
     - name: Wait until this member is the primary or follows it
-      ansible.builtin.shell: |
-        timeout 10 {{ _sso_database_binaries }}/psql -XAtq -h /var/run/postgresql -p {{ sso_database_port | int }} -d postgres -c "{{ _sso_database_part }}"
-      become: true
-      become_user: postgres
-      vars: {ansible_remote_tmp: /tmp, ansible_become_user: postgres, ansible_python_interpreter: /usr/bin/python3}
+      ansible.builtin.command:
+        argv: "{{ ['timeout', '10'] + _sso_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
       register: __sso_role
       until: __sso_role.stdout | default('') | trim != ''
       retries: 60
@@ -64,7 +61,7 @@
   rescue:
     - name: Read Pacemaker's status of the database
       ansible.builtin.command:
-        argv: [crm_mon, --one-shot, --inactive, --failcounts]
+        argv: [/usr/sbin/crm_mon, --one-shot, --inactive, --failcounts]
       register: __sso_said
       changed_when: false
 

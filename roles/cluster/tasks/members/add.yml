@@ -26,7 +26,7 @@
         content: "{{ _sso_member_step.config }}"
         dest: "{{ _sso_corosync_config }}"
         mode: "0644"
-        validate: corosync -t -c %s
+        validate: /usr/sbin/corosync -t -c %s
       delegate_to: "{{ _sso_member_step.member }}"
 
     # Alone, it has no quorum. It must run before the others know it, because Pacemaker fences a member that it has never seen.

@@ -30,7 +30,7 @@
       ansible.builtin.shell: |
         name={{ _sso_member_step.member | quote }}
         for attempt in $(seq 200); do
-          crm_node --force --remove "$name" && sleep 0.2 && known=$(crm_node --list) || exit
+          /usr/sbin/crm_node --force --remove "$name" && sleep 0.2 && known=$(/usr/sbin/crm_node --list) || exit
           case $known in *" $name "*) ;; *) exit 0 ;; esac
         done
         echo "Pacemaker still lists $name: see crm_node --list, then run this again" >&2

@@ -4,14 +4,14 @@
     content: "{{ _sso_member_step.config }}"
     dest: "{{ _sso_corosync_config }}"
     mode: "0644"
-    validate: corosync -t -c %s
+    validate: /usr/sbin/corosync -t -c %s
   delegate_to: "{{ item }}"
   loop: "{{ _sso_member_step.others }}"
 
 # Every member reads its own file, so all must have the new one first.
 - name: Make Corosync read the new list
   ansible.builtin.command:
-    argv: [timeout, "60", corosync-cfgtool, -R]
+    argv: [timeout, "60", /usr/sbin/corosync-cfgtool, -R]
   changed_when: true
 
 - name: Wait until every other member has the new list and a quorum

@@ -84,3 +84,8 @@ def test_settings_that_others_gave_the_owner_are_no_difference() -> None:
 )
 def test_each_difference_of_the_database_or_its_owner_is_found(difference: dict[str, t.Any]) -> None:
     assert not plan.is_database_complete({"role": ROLE, "database": DATABASE} | difference, "ssod", {"lock_timeout": "0"})
+
+
+@pytest.mark.parametrize(("database", "is_refused"), [(None, False), (DATABASE, False), (DATABASE | {"encoding": "LATIN1"}, True)])
+def test_only_a_database_with_another_encoding_is_refused(database: dict[str, t.Any] | None, is_refused: bool) -> None:
+    assert bool(plan.encoding_errors({"role": None, "database": database}, "sso")) is is_refused

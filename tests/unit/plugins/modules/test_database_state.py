@@ -22,7 +22,7 @@ EXPECTED = {"tls_directory": "/nonexistent", "settings": {}, "files": {"holdfast
 @pytest.fixture(autouse=True)
 def programs(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each program prints the file of its name with the suffix .txt."""
-    for name in ("pg_lsclusters", "dpkg-query", "sudo"):
+    for name in ("pg_lsclusters", "dpkg-query"):
         (tmp_path / name).write_text('#!/bin/sh\n/bin/cat "$0.txt"\n')
         (tmp_path / name).chmod(0o755)
         (tmp_path / f"{name}.txt").touch()
@@ -32,13 +32,6 @@ def programs(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_clean_host_needs_postgresql_and_is_not_refused() -> None:
     result = run_module("database_state", packages=["postgresql"])
     assert (result.changed, result["missing_packages"], result["cluster"]) == (False, ["postgresql"], None)
-
-
-def test_a_host_without_sudo_gets_it_with_postgresql(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Somebody who logs in as root needs sudo only to become postgres."""
-    (tmp_path / "sudo").unlink()
-    monkeypatch.setenv("PATH", str(tmp_path))
-    assert run_module("database_state", packages=["postgresql"])["missing_packages"] == ["postgresql", "sudo"]
 
 
 def test_everything_is_due_for_a_stopped_cluster_without_our_files(tmp_path: pathlib.Path) -> None:

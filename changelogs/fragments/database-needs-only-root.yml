@@ -1,0 +1,5 @@
+---
+bugfixes:
+  - database and database_cluster roles - work with a sudo that allows only root or needs a terminal, with ``ansible_become=false``, and without
+    the package ``acl``. The roles no longer install ``sudo``, or use the collection ``community.postgresql``.
+  - cluster, cluster_master, database and database_cluster roles - work if root's ``PATH`` lacks ``/usr/sbin``.
