@@ -50,7 +50,7 @@ def test_old_plain_server_is_promoted_from_the_backup(env: Environment, previous
     before = password(env, "s1", f"{APPLICATION}/config/s1")
     for host in ("m2", "m1"):
         env.ssh(host, "systemctl stop ssod")
-    assert "this ssod also restores secrets that were pruned" in env.run_playbook("promote_master", "-e", "sso_new_master=s1").text
+    assert "this ssod also restores secrets that were pruned" not in env.run_playbook("promote_master", "-e", "sso_new_master=s1").text
     assert (env.server("s1")["version"], password(env, "s1", f"{APPLICATION}/config/s1")) == (previous.version, before)
     for host in ("m1", "m2"):
         env.ssh(host, "systemctl start ssod")
