@@ -28,3 +28,4 @@
         external_id: A4711
         credentials:
           password: sample-Green-Lantern-17
+      no_log: true  # otherwise the setting display_args_to_stdout prints the password

@@ -24,3 +24,4 @@
         name: "{{ port_configuration.name }}"
         properties: "{{ port_configuration.properties }}"
         update: on_create  # keep what people change or roll back later
+      no_log: true  # otherwise the setting display_args_to_stdout can print the password

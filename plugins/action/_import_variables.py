@@ -14,6 +14,7 @@ from ansible.inventory.group import Group
 from ansible.inventory.host import Host
 from ansible.utils.display import Display
 from ansible.vars.plugins import get_vars_from_inventory_sources
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import is_printed_intact
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import first_dns_name, load_certificates
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
@@ -30,6 +31,7 @@ NATIVE_TYPES = "Plays with ansible-core before 2.19 need `jinja2_native = true` 
 
 class ActionModule(ControlNodeAction):
     _requires_connection = True
+    PATH_OPTIONS = ("file",)
     SPEC = {
         "application": {"type": "str", "required": True},
         "config": {"type": "str", "required": True},
@@ -38,6 +40,7 @@ class ActionModule(ControlNodeAction):
         "hosts": {"type": "list", "elements": "str", "required": True},
         "overwrite": {"type": "bool", "default": False},
         "caller": {"type": "str", "required": True},
+        "file": {"type": "path", "default": "imported-variables.txt"},
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
@@ -66,11 +69,32 @@ class ActionModule(ControlNodeAction):
         for warning in found.warnings + unused + ([] if readers else [NO_CERTIFICATE]):
             Display().warning(warning)
         lines = list(found.lines.values())
-        heading = "After a run without --check, these lines will replace the variables:" if self._task.check_mode else "Replace the variables with these lines:"
         notes = [NATIVE_TYPES] if any(" | from_" in line for line in lines) else []
         # A task would print them as JSON, with backslashes that nobody can paste.
-        Display().display("\n".join([*result["summary"], *notes, heading, "", *lines, ""]))
+        Display().display("\n".join([*result["summary"], *notes, *self._offer_lines(lines, options["file"], files)]))
         return {**result, "lines": lines}
+
+    def _offer_lines(self, lines: list[str], path: str, files: ControlNodeFiles) -> list[str]:
+        """Write the lines to the file, and return what to print. Lines with hidden parts are not printed, because somebody would paste them."""
+        text = "".join(f"{line}\n" for line in lines)
+        is_intact = is_printed_intact(text)
+        if self._task.check_mode:
+            if is_intact:
+                return ["After a run without --check, these lines will replace the variables:", "", text]
+            return [f"A run without --check writes the lines that replace the variables to {path}"]
+        try:
+            files.write_with_umask(path, text.encode())
+        except ControlNodeFileError as error:
+            if not is_intact:
+                raise ControlNodeFileError(
+                    f"The values are stored, but Ansible would hide parts of the lines that replace them, and {error}."
+                    " Next: run this again with -e sso_lines_file=FILE"
+                ) from None
+            Display().warning(str(error))
+            return ["Replace the variables with these lines:", "", text]
+        if is_intact:
+            return [f"Replace the variables with these lines, which are also in {path}:", "", text]
+        return [f"Replace the variables with the lines in {path}", "They are not shown here, because Ansible would hide parts of them."]
 
     def _open_readers(self, owners: t.Iterable[t.Mapping[str, t.Any]]) -> dict[CertificateFiles, RemoteReader]:
         """The lookups will run for the hosts that have the variables, so each certificate of these hosts must work."""

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes the file with the passphrase of backups, if it is missing. The passphrase exists only in this process and in that file. The
+"""Makes the file with the passphrase of backups, if it is missing. The passphrase exists only in Ansible's memory and in that file. The
 result `encrypted` says whether the file is encrypted with ansible-vault.
 """
 
@@ -13,6 +13,7 @@ import secrets
 import string
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
@@ -39,6 +40,7 @@ class ActionModule(ControlNodeAction):
             files.require_encryptable(options["path"], like=options["encrypted_like"])
             return result
         passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(PASSPHRASE_LENGTH))
+        hide_in_output([passphrase])
         files.write_secret(options["path"], f"{passphrase}\n".encode(), like=options["encrypted_like"])
         # This task prints the announcement itself, because people must read it even if the run ends before the next task.
         return result | {"msg": announcement(options["path"], files.has_password), "_ansible_verbose_always": True}

@@ -71,6 +71,7 @@ with keeping_bytecode():
     from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
     from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
         flatten_lookup_terms,
+        hide_values,
         keep_as_text,
         require_field_value,
         set_lookup_options,
@@ -95,4 +96,5 @@ class LookupModule(LookupBase):
         response = api.get("applications", application, "config", name, **query)
         warn_if_cached(response)
         field = self.get_option("field")
+        hide_values(value for each, value in response["properties"].items() if each in response["masked"] and field in (None, each))
         return response["properties"] if field is None else require_field_value(response["properties"], field, f"configuration {term}")

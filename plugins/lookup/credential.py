@@ -60,8 +60,10 @@ from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.plugin_utils._bytecode import keeping_bytecode
 
 with keeping_bytecode():
+    from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
     from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
         flatten_lookup_terms,
+        hide_values,
         keep_as_text,
         require_field_value,
         set_lookup_options,
@@ -82,6 +84,8 @@ class LookupModule(LookupBase):
         response = api.get("applications", application, "credentials")
         warn_if_cached(response)
         field = self.get_option("field")
+        if isinstance(api, SsodClient):  # and not sso_mock_values, which are no secrets
+            hide_values(value for each, value in response["credentials"].items() if field in (None, each))
         if field is None:
             return {name: response[name] for name in ("external_id", "credentials")}
         return require_field_value(response["credentials"], field, f"the mapping of {response['principal']} in {application}")

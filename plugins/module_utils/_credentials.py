@@ -6,7 +6,8 @@
 
 """Reads a passphrase or an identity (a private key of the program `age`) on the managed host. Refuses a file that others can read.
 
-Ansible is told to mask the value. The value is used only in the body of a request.
+The value is used only in the body of a request, and is removed from errors. A passphrase is also hidden in later output. An identity or
+a share is not, because that would send it to the control node.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import os
 import stat
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import (
@@ -43,7 +45,9 @@ def backup_credential(module: SsoModule) -> dict[str, str | list[str]]:
     passphrase = _read_passphrase(module)
     if passphrase is not None:
         content, source = passphrase
-        return {"passphrase": _require_and_mask_credential(module, parse_passphrase(content, source), source)}
+        text = _require_and_mask_credential(module, parse_passphrase(content, source), source)
+        hide_in_output([text])
+        return {"passphrase": text}
     if module.params.get("identity_file") is not None:
         path = module.params["identity_file"]
         return {"identity": _require_and_mask_credential(module, parse_age_identity(read_credential_file(path), path), path)}

@@ -16,13 +16,14 @@ import dataclasses
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output, list_texts
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
 # Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
 Fields = t.Dict[str, t.Any]
 
-# Shorter values are hidden only in their own option, and not in other text. If Ansible masked "5432" or "m1" everywhere, messages would be unreadable.
+# Shorter values are not removed from a module's result. Without "5432" or "m1", its messages would be unreadable.
 MIN_MASKED_SECRET_LENGTH = 8
 
 
@@ -40,10 +41,28 @@ class SsoModule(AnsibleModule):
     def __init__(self, argument_spec: t.Mapping[str, t.Any], returns: str = "", **rules: t.Any) -> None:
         spec: dict[str, t.Any] = {"socket": {"type": "path", "default": DEFAULT_SSOD_SOCKET}, "caller": {"type": "str"}}
         spec.update(argument_spec)
+        self._secret_options: dict[str, Fields] = {}
         super().__init__(argument_spec=spec, supports_check_mode=True, **rules)
         trim_list_options(self.params, spec)
         self._returns = returns
         self.api = SsodClient(self.params["socket"], self.params["caller"])
+
+    def _load_params(self) -> None:
+        """Keep the values of secret dictionaries for `pop_secret_values`, and let Ansible see only their names.
+
+        From 2.22 on, Ansible would hide each value for the rest of the run, even the name of a user or the number 1.
+        """
+        super()._load_params()
+        for name, option in self.argument_spec.items():
+            if option.get("no_log") and option["type"] == "dict" and isinstance(self.params.get(name), dict):
+                self._secret_options[name] = self.params[name]
+                self.params[name] = dict.fromkeys(self.params[name])
+
+    def _without_secrets(self, text: str) -> str:
+        """From 2.22 on, Ansible no longer removes `no_log_values` from a result."""
+        for value in sorted(self.no_log_values, key=len, reverse=True):
+            text = text.replace(value, "********")
+        return text
 
     @contextlib.contextmanager
     def reporting_errors(self, progress: t.Callable[[], Fields] = dict) -> t.Iterator[None]:
@@ -55,10 +74,10 @@ class SsoModule(AnsibleModule):
             yield
         except SsodError as error:
             self.fail_json(
-                msg=error.full_message(),
+                msg=self._without_secrets(error.full_message()),
                 problem=error.problem,
-                conditions=error.conditions,
-                next=error.next_step,
+                conditions=[self._without_secrets(each) for each in error.conditions],
+                next=self._without_secrets(error.next_step),
                 tracking_id=error.tracking_id,
                 **progress(),
             )
@@ -80,20 +99,19 @@ class SsoModule(AnsibleModule):
         """End an info module with its result."""
         self.exit_json(changed=False, **result)
 
-    def pop_secret_values(self, option: str) -> dict[str, t.Any]:
-        """Return the values of a secret option, which is a dictionary, and remove them from `params`. The names stay there.
+    def pop_secret_values(self, option: str, unmasked: t.Collection[str] = ()) -> dict[str, t.Any]:
+        """Return the values of a secret option, which is a dictionary. Only their names stay in `params`.
 
-        Ansible masks these values wherever they occur in a result, except those that this function excludes. Masking "5432" would hide half
-        of an error message, and a reader could guess "m1" from the places where it is masked.
+        Long values are removed from this module's result. Unless their names are in `unmasked`, values are also hidden in later output.
+        Neither applies to text that is also in a public option, because a reader could guess it from the gaps.
         """
-        values = dict(self.params[option] or {})
+        # If the task has given the dictionary as text, Ansible has converted it, and has put all its values into `no_log_values`.
+        values = dict(self._secret_options.pop(option, self.params[option]) or {})
         self.params[option] = dict.fromkeys(values, "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER")
         public = " ".join(str(self.params[name]) for name in self.params)
-        # Do not mask short values, or text that is also in a public option. `no_log_values` contains only values of this option. If a value
-        # is a list, each item is a separate entry there.
-        self.no_log_values.difference_update(
-            [value for value in self.no_log_values if len(value) < MIN_MASKED_SECRET_LENGTH or value in public]
-        )
+        self.no_log_values = {text for text in list_texts(values) if len(text) >= MIN_MASKED_SECRET_LENGTH and text not in public}
+        masked = [value for name, value in values.items() if name not in unmasked]
+        hide_in_output(text for text in list_texts(masked) if text not in public)
         return values
 
 

@@ -36,13 +36,13 @@ def mark_changed_fields(after: Fields, changes: t.Mapping[str, t.Sequence[str]])
     return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
 
 
-def secret_values_body(module: SsoModule, option: str) -> Fields:
+def secret_values_body(module: SsoModule, option: str, unmasked: t.Collection[str] = ()) -> Fields:
     """The member of a request body with the values. Empty if neither the option nor ciphertexts are given."""
     if module.params["ciphertexts"] is not None:
         return {"ciphertexts": require_text_values("ciphertexts", module.params["ciphertexts"])}
     if module.params[option] is None:
         return {}
-    values = require_text_values(option, module.pop_secret_values(option))
+    values = require_text_values(option, module.pop_secret_values(option, unmasked))
     for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
         module.warn(f"{name} is an SSH key without its final newline, which OpenSSH cannot load: pass rstrip=false to the lookup file")
     return {option: values}

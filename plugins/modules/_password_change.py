@@ -80,6 +80,7 @@ import typing as t
 import uuid
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import list_environment_readers
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
@@ -239,6 +240,7 @@ def main() -> None:
     change = PasswordChange(module.api, module.params, dry_run=module.check_mode)
     with module.reporting_errors(lambda: {"changed": change.changed}):
         result = getattr(change, module.params["step"])()
+        hide_in_output(result.get("hidden", ()))
         module.exit_json(changed=change.changed, **result)
 
 

@@ -112,6 +112,7 @@ EXAMPLES = r"""
       password: "{{ vault_gateway_password }}"
     update: on_create
   become: true
+  no_log: true  # otherwise the setting display_args_to_stdout can print the password
 
 - name: The payroll application has its SSH key, byte for byte
   holdfast.sso.application_config:
@@ -121,6 +122,7 @@ EXAMPLES = r"""
       key: "{{ lookup('ansible.builtin.file', 'id_ed25519', rstrip=false) }}"
     merge: true
   become: true
+  no_log: true
 
 - name: The old configuration is deleted
   holdfast.sso.application_config:
@@ -168,6 +170,7 @@ import contextlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import explaining_old_server, parse_generation_rules
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
@@ -319,6 +322,14 @@ class ConfigChange:
                 return
 
 
+def list_unmasked_fields(module: SsoModule) -> list[str]:
+    """Empty if the application cannot be read, so that all values count as secret. The request for the configuration reports the cause."""
+    try:
+        return [each["name"] for each in module.api.get("applications", module.params["application"])["fields"] if not each["masked"]]
+    except SsodError:
+        return []
+
+
 def main() -> None:
     module = SsoModule(
         SPEC,
@@ -327,7 +338,8 @@ def main() -> None:
         required_if=[("state", "present", ("properties", "ciphertexts", "generate", "expires"), True)],
     )
     with module.reporting_errors():
-        values, rules = secret_values_body(module, "properties"), parse_generation_rules(module.params["generate"] or ())
+        unmasked = list_unmasked_fields(module) if CAN_HIDE_SECRETS and module.params["properties"] else []
+        values, rules = secret_values_body(module, "properties", unmasked), parse_generation_rules(module.params["generate"] or ())
         if module.params["state"] == "present" and not values and not rules and not module.params["expires"]:
             raise SsodError("invalid-value", "the task has no values, and `generate` is empty", "name a field in properties or generate")
         change = ConfigChange(module)

@@ -89,6 +89,7 @@ EXAMPLES = r"""
     credentials:
       password: "{{ vault_alice_gateway_password }}"
   become: true
+  no_log: true  # otherwise the setting display_args_to_stdout can print the password
 
 - name: Disable Bob's account during a vacation
   holdfast.sso.credential_mapping:

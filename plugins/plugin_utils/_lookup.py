@@ -11,16 +11,20 @@ from __future__ import annotations
 import collections
 import contextlib
 import functools
+import json
 import multiprocessing
 import os
 import ssl
 import typing as t
 
+import yaml
 from ansible import constants as C
 from ansible.errors import AnsibleLookupError
+from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.lookup import LookupBase
 from ansible.release import __version__ as ansible_version
 from ansible.utils.display import Display
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS, hide_in_output, list_texts
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
@@ -186,6 +190,22 @@ def _socket_client(path: str, variables: t.Mapping[str, t.Any]) -> SsodClient:
 def warn_if_cached(response: t.Mapping[str, t.Any]) -> None:
     if response.get("cached_at"):
         Display().warning(f"the SSO database cannot be reached, or has lost changes, so lookups get the values that a server had at {response['cached_at']}")
+
+
+def hide_values(values: t.Iterable[str]) -> None:
+    """Hide each value in the output. If it is a stored list or dictionary, also hide what `from_json` or `from_yaml` takes out of it."""
+    if CAN_HIDE_SECRETS:
+        hide_in_output(text for value in values for text in (value, *_list_encoded_texts(value)))
+
+
+def _list_encoded_texts(value: str) -> list[str]:
+    with contextlib.suppress(ValueError, RecursionError):
+        return list_texts(json.loads(value))
+    if value.endswith("\n"):  # as the YAML of import_variables.yml does
+        # Most of these values are other files. For a tag that does not fit its value, PyYAML raises Python's own errors.
+        with contextlib.suppress(yaml.YAMLError, ValueError, LookupError, AttributeError, RecursionError):
+            return list_texts(yaml_load(value))
+    return []
 
 
 def require_field_value(values: t.Mapping[str, str], field: str, owner: str) -> str:

@@ -27,7 +27,7 @@ class MockValues:
 
     def get(self, _applications: str, application: str, kind: str, name: str = "", **_query: str) -> dict[str, t.Any]:
         if kind == "config":
-            return {"properties": self.read_config(f"{application}/{name}")}
+            return {"properties": self.read_config(f"{application}/{name}"), "masked": []}
         mapping = self._find(application, "{external_id: ID, credentials: {FIELD: VALUE}}")
         if mapping.keys() != {"external_id", "credentials"} or not isinstance(mapping["credentials"], t.Mapping):
             raise SsodError("invalid-value", f"{application} in {VARIABLE} must have external_id and a dictionary of credentials", f"see {GUIDE}")

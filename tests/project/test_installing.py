@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 
 PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
@@ -136,4 +137,5 @@ def test_installed_daemon_follows_the_guide_for_laptops(clone: Path, tmp_path: P
             done = subprocess.run(["sh", "-ec", variables + commands], env=environment, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
         finally:
             server.terminate()
-    assert (done.returncode, done.stdout.count("correct horse"), server.returncode) == (0, 2, 0), done.stdout + done.stderr
+    expected = ["$REDACTED$" if CAN_HIDE_SECRETS else "correct horse", "correct horse"]
+    assert (done.returncode, re.findall(r"correct horse|\$REDACTED\$", done.stdout), server.returncode) == (0, expected, 0), done.stdout + done.stderr

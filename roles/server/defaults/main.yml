@@ -12,6 +12,7 @@ sso_database_host: ""
 sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}"
 sso_snapshot_rclone_config: "{{ sso_control_dir }}/rclone.conf"
 sso_store_file: "{{ sso_control_dir }}/store.yml"
+sso_lines_file: "{{ sso_control_dir }}/imported-variables.txt"
 sso_original_accounts: "{{ sso_control_dir }}/accounts.yml"
 
 # scripts/reference generates the rest of this file from meta/argument_specs.yml.

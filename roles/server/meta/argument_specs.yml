@@ -354,6 +354,10 @@ argument_specs:
         description: Whether to replace stored values that are different.
         type: bool
         default: false
+      sso_lines_file:
+        description: >-
+          File on the control node that gets the lines which replace the variables. By default C(imported-variables.txt) in C(sso_control_dir).
+        type: path
   import_original:
     short_description: Import files of Enterprise Single Sign-On into this environment
     description: Imports O(sso_original_files). C(import_original.yml) runs this entry point on one server.

@@ -8,4 +8,5 @@
     hosts: "{{ query('ansible.builtin.inventory_hostnames', sso_source_hosts) }}"
     overwrite: "{{ sso_overwrite | bool }}"
     caller: "{{ sso_operator }}"
+    file: "{{ sso_lines_file | holdfast.sso.full_path }}"
   become: true

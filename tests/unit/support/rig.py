@@ -18,6 +18,7 @@ from unittest.mock import patch
 
 from ansible.module_utils.common.parameters import PASS_VARS
 from ansible.module_utils.testing import patch_module_args
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.tests.unit.support import openapi_check
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, media_type
 
@@ -26,11 +27,15 @@ INVOCATION = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS
 
 
 class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
-    """The result of a module, with everything that it printed."""
+    """The result of a module, with everything that it printed. `hidden` has the values that it asks the controller to hide."""
 
     def __init__(self, output: str, exit_code: int) -> None:
         super().__init__(json.loads(output))
-        self.output = output
+        self.hidden = set(self.pop("_ansible_new_secrets", ()))
+        # From 2.22 on, it is the controller that hides the options with no_log.
+        arguments = self.get("invocation", {}).get("module_args", {})
+        arguments.update({name: "$REDACTED$" for name, value in arguments.items() if isinstance(value, str) and value.strip() in self.hidden})
+        self.output = json.dumps(self)
         self.exit_code = exit_code
 
     @property
@@ -41,6 +46,15 @@ class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
     @property
     def failed(self) -> bool:
         return self.exit_code != 0
+
+
+def without_hidden_values() -> t.ContextManager[object]:
+    """Ansible has no public way to forget the secrets that an earlier module has registered in this process."""
+    if not CAN_HIDE_SECRETS:
+        return contextlib.nullcontext()
+    from ansible.module_utils._internal import _secrets
+
+    return patch.dict(vars(_secrets._secret_masker), vars(_secrets.SecretMasker()))
 
 
 def run_module(name: str, /, check: bool = False, **options: t.Any) -> Outcome:
@@ -57,7 +71,7 @@ def run_module(name: str, /, check: bool = False, **options: t.Any) -> Outcome:
     as_managed_host = patch("ansible.module_utils._internal.is_controller", False)
     # A real module has a process of its own, without the warnings of earlier ones.
     without_warnings = patch.dict("ansible.module_utils.common.warnings._global_warnings", clear=True)
-    with as_managed_host, without_warnings, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
+    with as_managed_host, without_warnings, without_hidden_values(), patch_module_args(arguments), contextlib.redirect_stdout(stdout):
         try:
             module.main()
         except SystemExit as exit_:

@@ -9,10 +9,13 @@ from __future__ import annotations
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
+# The module asks which fields are masked only if Ansible can hide their values.
+READ_OF_FIELDS = ["/v1/applications/payroll"] if CAN_HIDE_SECRETS else []
 GATEWAY: dict[str, t.Any] = {"application": "payroll", "name": "gateway"}
 PROPERTIES = {"host": "gw.example.com", "password": CANARY}
 
@@ -76,7 +79,7 @@ def test_configuration_without_properties_can_be_created(rig: Rig) -> None:
 def test_module_does_not_read_stored_values(rig: Rig, ssod: FakeSsod) -> None:
     """The daemon compares the values. The module reads only the list of names."""
     rig.run("application_config", **GATEWAY, properties=PROPERTIES)
-    assert [target for method, target, _body in ssod.calls if method == "GET"] == ["/v1/applications/payroll/config"]
+    assert [target for method, target, _body in ssod.calls if method == "GET"] == [*READ_OF_FIELDS, "/v1/applications/payroll/config"]
 
 
 @pytest.mark.usefixtures("gateway")
@@ -134,7 +137,7 @@ def test_booleans_decimals_and_empty_values_are_refused(rig: Rig, ssod: FakeSsod
     result = rig.run("application_config", **GATEWAY, properties=properties)
     assert result["conditions"] == ["host has no value", "password is bool", "rate is float"]
     assert result["next"] == "put them in quotes, or end their template with `| string`; leave out what has no value"
-    assert ssod.calls == []
+    assert ssod.calls == [("GET", target, None) for target in READ_OF_FIELDS]
 
 
 @pytest.mark.usefixtures("payroll")

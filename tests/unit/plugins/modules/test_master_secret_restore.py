@@ -131,3 +131,19 @@ def test_file_too_large_for_a_backup_is_not_read(rig: Rig, ssod: FakeSsod, optio
     asked = len(ssod.calls)
     assert "is larger than any backup" in rig.run("master_secret_restore", **options)["msg"]
     assert len(ssod.calls) == asked
+
+
+@pytest.mark.parametrize("option", ["identity_file", "share_files"])
+def test_key_stays_on_the_host_even_if_an_error_quotes_it(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], tmp_path: pathlib.Path, option: str) -> None:
+    (tmp_path / "key").touch(mode=0o600)
+    (tmp_path / "key").write_text(IDENTITY)
+    ssod.overrides["POST /v1/secret/restore"] = Problem(409, "restore-refused", f"not with {IDENTITY}", [f"{IDENTITY} is wrong"])
+    result = rig.run("master_secret_restore", path=options["path"], **{option: str(tmp_path / "key")})
+    assert "not with ********" in result["msg"]
+    assert (IDENTITY in rig.output, result.hidden) == (False, set())
+
+
+def test_ssod_that_cannot_keep_prunes_restores_with_a_warning(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
+    ssod.overrides["POST /v1/secret/restore"] = lambda _target, body: Problem(400, "malformed-request") if "keep_prunes" in body else None
+    assert rig.run("master_secret_restore", **options, keep_prunes=True).changed
+    assert "this ssod also restores secrets that were pruned" in rig.output
