@@ -20,7 +20,8 @@ description:
     has a different element with this id, the module replaces it as a whole. Everything else in the cluster stays as it is.
   - The module does not overwrite changes by others. If the CIB has changed since it was read, the module reads and compares it again.
   - It works with Pacemaker 2.1 and 3.0, and with configurations in an older schema. Run it as V(root) on one member of the cluster.
-  - The diff masks values whose name contains C(pass), C(secret), C(token) or C(key). O(xml) is never shown.
+  - The diff masks values whose name contains C(pass), C(secret), C(token) or C(key). No result contains O(xml).
+  - With C(display_args_to_stdout), Ansible prints the options of a task. So if O(xml) contains a password, set C(no_log).
 options:
   xml:
     description:
@@ -38,6 +39,8 @@ options:
   properties:
     description:
       - Properties of the cluster, such as C(stonith-enabled). Other properties stay as they are.
+      - Pacemaker 3.0.2 has renamed some, such as C(stonith-enabled) to C(fencing-enabled). An old name also sets the new one, if the cluster has
+        that. If you give both, both get the value of the new one.
     type: dict
     default: {}
   nodes:
@@ -226,11 +229,11 @@ class PacemakerTools:
             code, out, err = self.run("cibadmin", "--patch", "--xml-pipe", data=patch, environment=target)
             if code == CRM_EXIT_INVALID_CONFIG:
                 _code, out, err = self.run("crm_verify", "--xml-file", new_path)
-                raise CibError(_cib_schema_errors(mask_cib_secrets(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
+                raise CibError(_cib_schema_errors(mask_cib_secrets(out + err, cib, new)), "correct the template that it comes from")
         if code == CRM_EXIT_NO_QUORUM:
-            raise CibError(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`. Nothing was changed")
+            raise CibError(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`")
         if code not in (0, CRM_EXIT_OUTDATED_CIB):
-            raise CibError([f"cibadmin refused: {mask_cib_secrets(_last_message_line(err or out), cib, new)}"], "see `crm_mon -1` here. Nothing was changed")
+            raise CibError([f"cibadmin refused: {mask_cib_secrets(_last_message_line(err or out), cib, new)}"], "see `crm_mon -1` here")
         return code == 0
 
     def wait_until_idle(self, seconds: int) -> None:

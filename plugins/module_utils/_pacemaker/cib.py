@@ -23,6 +23,15 @@ CIB_REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "id-ref", "refer
 # Older names of roles, which a cluster may still use, and the attributes that contain them.
 LEGACY_PACEMAKER_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
 CIB_ROLE_ATTRIBUTES = ("role", "rsc-role", "with-rsc-role")
+# Pacemaker 3.0.2 has renamed these properties. It prefers the new name, which earlier versions ignore.
+RENAMED_CLUSTER_PROPERTIES = {
+    "stonith-enabled": "fencing-enabled",
+    "stonith-action": "fencing-action",
+    "stonith-timeout": "fencing-timeout",
+    "stonith-max-attempts": "fencing-max-attempts",
+    "stonith-watchdog-timeout": "fencing-watchdog-timeout",
+    "fence-reaction": "fencing-reaction",
+}
 # These sections always exist. All others are created with their first element, and removed with their last.
 REQUIRED_CIB_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
 
@@ -128,7 +137,7 @@ def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties:
             for name in clashes
         ]
     if errors:
-        raise CibError(errors, "look at it with `cibadmin --query`, then remove or rename what is there. Nothing was changed")
+        raise CibError(errors, "look at it with `cibadmin --query`, then remove or rename what is there")
     return changes + _plan_cluster_properties(configuration, properties)
 
 
@@ -169,7 +178,7 @@ def plan_cib_removals(configuration: ET.Element, desired: ET.Element) -> list[Ci
                 names = ", ".join(sorted(_referenced_cib_ids(element) & removed_ids))
                 errors.append(f"{_describe_cib_element(element)} in section {section.tag} still refers to {names}")
     if errors:
-        raise CibError(errors, "remove these first, or keep what they refer to. Nothing was changed")
+        raise CibError(errors, "remove these first, or keep what they refer to")
     return changes
 
 
@@ -189,6 +198,10 @@ def _plan_cluster_properties(configuration: ET.Element, properties: t.Mapping[st
         if properties_set.get("id") == CLUSTER_PROPERTY_SET_ID
         for pair in properties_set.iter("nvpair")
     }
+    properties = dict(properties)
+    for old, new in RENAMED_CLUSTER_PROPERTIES.items():
+        if old in properties and (new in properties or new in existing):
+            properties[old] = properties[new] = properties.get(new, properties[old])
     changes = []
     for name in sorted(properties):
         value = properties[name]

@@ -24,6 +24,7 @@ MASTER_CLONE, DATABASE_CLONE, FENCE_PREFIX = "sso-master-clone", "sso-database-c
 ADDRESSES = ("sso-master-address", "sso-database-address")
 NO_QUORUM = "the cluster has no quorum, and runs nothing: see docs/runbooks/cluster-no-quorum.md"
 NOT_SET_UP = "is not set up completely, and cannot take over: run site.yml"
+FENCING_SWITCHES = ("fencing-enabled", "stonith-enabled")  # Pacemaker knows the first name from 3.0.2 on, and prefers it
 COMMAND_TIMEOUT = 5
 BAN_WEIGHT = "-1000000"
 
@@ -223,8 +224,9 @@ class _View:
             yield Obstacle("fragile", f"{voteless} lacks the vote of the quorum device, and could not go on alone: see `corosync-qdevice-tool -s` there")
         elif self._database_size > 2 and (len(self.members) - 1) * 2 <= self._database_size:
             yield Obstacle("fragile", "the database has too few members for an election without its primary: run site.yml")
-        if self.devices and self.status.find("summary/cluster_options[@stonith-enabled='false']") is not None:
-            yield Obstacle("fragile", "fencing is off, so a split could leave two masters: run `crm_attribute --name stonith-enabled --update true`")
+        switched_off = [name for name in FENCING_SWITCHES if self.status.find(f"summary/cluster_options[@{name}='false']") is not None]
+        if self.devices and switched_off:
+            yield Obstacle("fragile", f"fencing is off, so a split could leave two masters: run `crm_attribute --name {switched_off[0]} --update true`")
         for name in (each for each in ADDRESSES if each in self.resources and self.resources[each].get("role") == "Stopped"):
             if self.status.find(f"failures/failure[@op_key='{name}_start_0']") is not None:
                 yield Obstacle("fragile", f"{name} cannot start, so no member has this address: see `crm_mon --one-shot --failcounts`")

@@ -12,6 +12,7 @@ import dataclasses
 import re
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import FENCING_SWITCHES
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, online_nodes
 
 
@@ -44,7 +45,7 @@ def plan_master(cluster: MasterCluster) -> dict[str, t.Any]:
     return {
         "is_formed": is_formed,
         "errors": list(_errors(cluster, status, offline)) if is_formed else [],
-        "fences": 'stonith-enabled="false"' not in status,
+        "fences": not any(f'{name}="false"' in status for name in FENCING_SWITCHES),
         "nodes": list(nodes.values()),
         "given_up": [name for name, node in nodes.items() if is_formed and _lacks_master_resource(status, node)],
     }

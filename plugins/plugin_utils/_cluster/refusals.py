@@ -19,6 +19,7 @@ import textwrap
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import read_setting
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import FENCING_SWITCHES
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, online_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import Fields, Host, read_hosts
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_errors
@@ -92,9 +93,10 @@ def _setting_errors(cluster: Cluster) -> t.Iterator[str]:
             f"sso_cluster_token is {cluster.token}: use {shortest} to {MAX_TOKEN} (milliseconds), and at least 1000 with a quorum device. Corosync refuses"
             f" less than {shortest}: it repeats a lost token {cluster.token_retransmits} times in that time, and waits for at least 30 ms before each"
         )
-    fences = cluster.properties.get("stonith-enabled", True)
-    if str(fences).lower() not in ("true", "on", "yes", "y", "1"):
-        yield f"sso_cluster_properties sets stonith-enabled to {fences}: remove it there. A member that is lost must be powered off before another takes over"
+    for name in FENCING_SWITCHES:
+        fences = cluster.properties.get(name, True)
+        if str(fences).lower() not in ("true", "on", "yes", "y", "1"):
+            yield f"sso_cluster_properties sets {name} to {fences}: remove it there. A member that is lost must be powered off before another takes over"
 
 
 def _other_cluster_errors(cluster: Cluster, name: str, found: Host) -> t.Iterator[str]:

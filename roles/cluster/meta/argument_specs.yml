@@ -37,7 +37,7 @@ argument_specs:
       sso_cluster_properties:
         description:
           - More properties of the cluster, such as C(load-threshold). They override those of the role.
-          - C(stonith-enabled) must stay true.
+          - C(stonith-enabled) and its newer name C(fencing-enabled) must stay true.
         type: dict
         default: {}
       sso_cluster_clock_tolerance:

@@ -1,7 +1,7 @@
 ---
 - name: Let the cluster fence its members
-  holdfast.sso.cluster_configuration:
-    xml: "{{ lookup('ansible.builtin.template', 'fencing.xml.j2') }}"
+  holdfast.sso._cluster_fencing:
+    xml_variable: _sso_fencing_xml
     properties: "{{ _sso_properties | combine(sso_cluster_properties | holdfast.sso.as_dict) }}"
     nodes: "{{ _sso_members }}"
     wait: 120

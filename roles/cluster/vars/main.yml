@@ -24,6 +24,8 @@ _sso_qdevice_timeout: "{{ (sso_cluster_token | int * 1.25) | int }}"
 _sso_quorum_device_address: >-
   {{ '_cluster.members.link_address' | holdfast.sso._decide(name=_sso_quorum_devices[0], hostvars=hostvars) if _sso_has_quorum_device else '' }}
 
+# This contains passwords, so it must not be an option of a task.
+_sso_fencing_xml: "{{ lookup('ansible.builtin.template', 'fencing.xml.j2') }}"
 _sso_properties:
   stonith-enabled: "true"
   # A fenced member reboots and joins the cluster again. A member outside the cluster has no quorum, so it cannot fence the others.

@@ -21,7 +21,7 @@
 - name: Warn that this cluster fences nobody
   ansible.builtin.debug:
     msg: >-
-      stonith-enabled is false in this cluster. A split can leave it with two databases, and then with two masters. Configure fencing, then
-      set stonith-enabled to true
+      Fencing is off in this cluster. A split can leave it with two databases, and then with two masters. Configure fencing, then
+      set stonith-enabled to true, or fencing-enabled from Pacemaker 3.0.2 on
   run_once: true
   when: _sso_master_cluster.is_formed and not _sso_master_cluster.fences

@@ -16,8 +16,8 @@
           </constraints></configuration>
 
     - name: Let the cluster fence the new member
-      holdfast.sso.cluster_configuration:
-        xml: "{{ lookup('ansible.builtin.template', 'fencing.xml.j2') }}"
+      holdfast.sso._cluster_fencing:
+        xml_variable: _sso_fencing_xml
         nodes: "{{ _sso_members }}"
         wait: 120
 

@@ -401,3 +401,18 @@ def test_next_removal_completes_an_interrupted_one(runner: t.Callable[..., Outco
     assert runner(check=True, **gone).changed and command not in (cluster / "calls").read_text()
     assert runner(**gone).changed and command in (cluster / "calls").read_text()
     assert not runner(xml='<configuration><resources><clone id="other"><primitive id="pgsqld"/></clone></resources></configuration>', state="absent").changed
+
+
+@pytest.mark.parametrize(
+    ("existing", "given", "written"),
+    [
+        ("other", {"stonith-enabled": True}, {"stonith-enabled": "true"}),
+        ("fencing-enabled", {"stonith-enabled": True}, {"stonith-enabled": "true", "fencing-enabled": "true"}),
+        ("other", {"stonith-action": "reboot", "fencing-action": "off"}, {"stonith-action": "off", "fencing-action": "off"}),
+    ],
+)
+def test_both_names_of_a_renamed_property_get_the_same_value(existing: str, given: dict[str, t.Any], written: dict[str, str]) -> None:
+    properties = f'<cluster_property_set id="cib-bootstrap-options"><nvpair id="x" name="{existing}" value="false"/></cluster_property_set>'
+    configuration = ET.fromstring(f"<configuration><crm_config>{properties}</crm_config></configuration>")
+    changes = cib.plan_cib_updates(configuration, ET.Element("configuration"), given)
+    assert {each.after.get("name"): each.after.get("value") for each in changes} == written

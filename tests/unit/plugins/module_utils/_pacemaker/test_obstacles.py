@@ -53,6 +53,7 @@ Flags: Quorate Qdevice
         ("A,V,NMW b", "NR b", "fragile", ""),
         ('role="Started"', 'role="Stopped"', "fragile", ""),
         ("<cluster_options", '<cluster_options stonith-enabled="false"', "fragile", ""),
+        ("<cluster_options", '<cluster_options fencing-enabled="false"', "fragile", ""),
         ("</resources>", f"{STOPPED_ADDRESS}</resources>", "", ""),
         ("</resources>", f'{STOPPED_ADDRESS}</resources><failures><failure op_key="sso-master-address_start_0"/></failures>', "fragile", ""),
         ('id="sso-master-clone">', 'id="other">', "fragile", "bc"),

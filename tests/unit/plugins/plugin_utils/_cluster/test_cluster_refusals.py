@@ -42,6 +42,7 @@ def host(name: str, found: Fields | None = None, clock: int = 0, **variables: t.
         ({"token": 305}, {}, "use 306 to 30000"),
         ({"members": ["c1", "c2"], "quorum_devices": ["q1"], "token": 999}, {}, "at least 1000 with a quorum device"),
         ({"properties": {"stonith-enabled": False}}, {}, "sets stonith-enabled to False"),
+        ({"properties": {"stonith-enabled": True, "fencing-enabled": "off"}}, {}, "sets fencing-enabled to off"),
         ({}, {"found": {"author": "other"}}, "that this role did not write"),
         ({}, {"found": {"author": "ours", "config": "cluster_name: old"}}, "set sso_cluster_name to old"),
         ({}, {"found": {"author": "package", "has_resources": True}}, "resources of another cluster"),

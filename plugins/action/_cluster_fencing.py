@@ -1,0 +1,19 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs the module cluster_configuration with XML that is not among the task's options, because Ansible may print those."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.plugins.action import ActionBase
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        super().run(tmp, task_vars)
+        options = dict(self._task.args)
+        options["xml"] = self._templar.template((task_vars or {})[options.pop("xml_variable")])
+        return self._execute_module("holdfast.sso.cluster_configuration", options, task_vars=task_vars)
