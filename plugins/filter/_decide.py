@@ -18,15 +18,15 @@ description:
 positional: _input
 options:
   _input:
-    description: The function. C(_cluster.members.link_addresses) is C(link_addresses) in C(plugins/plugin_utils/_cluster/members.py).
+    description: The function. C(_cluster.members.link_address) is C(link_address) in C(plugins/plugin_utils/_cluster/members.py).
     type: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Show the addresses of the members
+- name: Show the address of this member
   ansible.builtin.debug:
-    msg: "{{ '_cluster.members.link_addresses' | holdfast.sso._decide(names=groups['sso_cluster'], hostvars=hostvars) }}"
+    msg: "{{ '_cluster.members.link_address' | holdfast.sso._decide(name=inventory_hostname, hostvars=hostvars) }}"
 """
 
 RETURN = r"""

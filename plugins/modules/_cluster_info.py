@@ -26,6 +26,10 @@ options:
     type: list
     elements: str
     default: []
+  ports:
+    description: A TCP port for some of O(addresses). A member tries it, unless its cluster uses that address already.
+    type: dict
+    default: {}
   probed:
     description: The nodes whose port for SSH is tried, to see whether they are switched on.
     type: list
@@ -49,18 +53,26 @@ import glob
 import hashlib
 import json
 import os
+import re
 import socket
 import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import failover
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import CONFIG, MARKER, parse_nodes, parse_runtime
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import (
+    CONFIG,
+    MARKER,
+    parse_nodes,
+    parse_runtime,
+    read_setting,
+)
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import parse_clusters
 
 SPEC: dict[str, t.Any] = {
     "may_be_down": {"type": "bool", "default": False},
     "addresses": {"type": "list", "elements": "str", "default": []},
+    "ports": {"type": "dict", "default": {}},
     "probed": {"type": "list", "elements": "str", "default": []},
 }
 # PostgreSQL gives numbers from here on to the databases, tables and tablespaces that initdb has not made.
@@ -89,14 +101,20 @@ def read_data(directory: str) -> dict[str, t.Any]:
 
 def resolve(address: str) -> list[str]:
     try:
-        return sorted({address, *(str(each[4][0]) for each in socket.getaddrinfo(address, None))})
+        return sorted({str(each[4][0]) for each in socket.getaddrinfo(address.strip("[]"), None)})
     except (OSError, UnicodeError):
-        return [address]
+        return []
 
 
-def is_on(address: str) -> bool:
+def is_neighbour(address: str) -> bool:
+    """Whether an IP address is in one of this host's networks. This sends nothing."""
+    route = failover.run_tool("ip", "route", "get", address)
+    return bool(route) and " via " not in route
+
+
+def is_on(address: str, port: int = 22) -> bool:
     try:
-        socket.create_connection((address, 22), timeout=3).close()
+        socket.create_connection((address, port), timeout=3).close()
     except OSError as error:
         return isinstance(error, ConnectionRefusedError)
     return True
@@ -115,12 +133,27 @@ def read_pacemaker(readings: failover.Readings) -> dict[str, t.Any]:
     }
 
 
+def read_addresses(params: t.Mapping[str, t.Any], config: str, cib: str, database: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    resolved = {each: resolve(each) for each in {*(node["address"] for node in parse_nodes(config).values()), *params["addresses"]}}
+    floating = dict(re.findall(r'<nvpair id="(sso-\w+-address)-[\w-]+" name="ip" value="([^"]*)"', cib))
+    used = {read_setting(config, "host"), *floating.values(), *database.get("members", {}).values()}
+    own = re.findall(r" inet6? ([^/ ]+)", failover.run_tool("ip", "-oneline", "address"))  # a new host may lack this program
+    return {
+        "resolved": resolved,
+        "own_addresses": own,
+        "remote": [each for each in params["addresses"] if own and not any(map(is_neighbour, resolved[each]))],
+        "floating": floating,
+        "answers": {each: is_on(each, int(port)) for each, port in params["ports"].items() if config and resolved.get(each) and each not in used},
+    }
+
+
 def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     config, cib = read_text(CONFIG), read_text("/var/lib/pacemaker/cib/cib.xml")
     author, readings = find_author(config), failover.take_readings()
     config = config if author == "ours" else ""  # a file of others may contain their key
     addresses = {name: node["address"] for name, node in parse_nodes(config).items()}
     loaded, joined = parse_runtime(failover.run_tool("corosync-cmapctl", "nodelist", "runtime.members"))
+    database = json.loads(read_text("/etc/holdfast/sso-database.json") or "{}")
     return {
         "author": author,
         "config": config,
@@ -131,9 +164,9 @@ def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         "is_quorate": failover.is_quorate(readings.quorum),
         "votes": failover.count_votes(readings.quorum, "Total votes"),
         "obstacles": failover.list_obstacles(readings),
-        "resolved": {each: resolve(each) for each in {*addresses.values(), *params["addresses"]}} if params["addresses"] else {},
+        **(read_addresses(params, config, cib, database) if params["addresses"] else {}),
         "switched_on": [name for name in params["probed"] if name in addresses and is_on(addresses[name])],
-        "database": json.loads(read_text("/etc/holdfast/sso-database.json") or "{}"),
+        "database": database,
         "data": {each.data_directory: read_data(each.data_directory) for each in parse_clusters(failover.run_tool("pg_lsclusters", "--no-header"))},
         **read_pacemaker(readings),
         "clock": time.time(),  # last, because the action plugin subtracts the time at which the result arrives

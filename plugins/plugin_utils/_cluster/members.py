@@ -26,10 +26,6 @@ def link_address(*, name: str, hostvars: HostVars) -> str:
     return str(hostvars[name].get("sso_cluster_link_address") or hostvars[name].get("ansible_host", name))
 
 
-def link_addresses(*, names: t.Sequence[str], hostvars: HostVars) -> list[str]:
-    return [link_address(name=name, hostvars=hostvars) for name in names]
-
-
 def online_nodes(status: str) -> list[str]:
     """`status` is the XML of crm_mon."""
     return re.findall(r'<node name="([^"]+)"[^>]* online="true"', status)

@@ -21,6 +21,11 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover i
     MASTER_CLONE,
     NOT_SET_UP,
 )
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import (
+    corosync_addresses,
+    is_same_address,
+    loopback_warnings,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
     LAST_RESORT,
@@ -62,6 +67,7 @@ class Inventory:
 def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     """
     errors       the reasons against the run
+    warnings     what will fail later
     steps        what tasks/members of the role cluster do, in this order
     is_changing  whether this run changes the members, or completes such a change
     nodes        the id and the address of each member afterwards
@@ -71,7 +77,11 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     running = find_running_cluster(hosts, leaving=set(hosts) - set(inventory.members))
     holders = [name for name in inventory.members if name in hosts and hosts[name].author == "ours"]
     holders.sort(key=lambda name: (not hosts[name].is_established, not hosts[name].is_quorate))
-    nodes = _number_nodes(inventory, {name: node for holder in reversed(holders) for name, node in hosts[holder].nodes.items()}, running)
+    addresses = corosync_addresses({name: link_address(name=name, hostvars=inventory.hostvars) for name in inventory.members}, hosts)
+    if not any(host.is_established for host in hosts.values()):
+        # An earlier run may have started Corosync at addresses that do not work. A reload cannot change them, so such a host begins again.
+        holders = [name for name in holders if all(addresses.get(each, node["address"]) == node["address"] for each, node in hosts[name].nodes.items())]
+    nodes = _number_nodes(addresses, {name: node for holder in reversed(holders) for name, node in hosts[holder].nodes.items()}, running)
     silent = [f"{name} does not answer: bring it back. If it is gone for good, see {REPLACE_RUNBOOK}" for name in inventory.members if name not in hosts]
     steps: list[Fields] = []
     if running is None:
@@ -81,18 +91,19 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     if begun := {host.given_up for host in hosts.values()} - {"", ",".join(sorted(inventory.lost))}:
         errors = [f"a rebuild of the cluster is not complete: run rebuild_cluster.yml -e sso_lost_members={min(begun)}"]
     is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
-    return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
+    warnings = loopback_warnings(addresses, hosts)
+    return {"errors": errors, "warnings": warnings, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
 
 
-def _number_nodes(inventory: Inventory, in_files: Nodes, running: RunningCluster | None) -> Nodes:
+def _number_nodes(addresses: t.Mapping[str, str], in_files: Nodes, running: RunningCluster | None) -> Nodes:
     """A member keeps its id. A new one gets an id that no list has."""
     ids = {name: node["id"] for name, node in (running.nodes if running else {}).items()}
     for name, node in in_files.items():
         if node["id"] not in ids.values():
             ids.setdefault(name, node["id"])
-    for name in inventory.members:
+    for name in addresses:
         ids.setdefault(name, max(ids.values(), default=0) + 1)
-    return {name: {"id": ids[name], "address": link_address(name=name, hostvars=inventory.hostvars)} for name in inventory.members}
+    return {name: {"id": ids[name], "address": address} for name, address in addresses.items()}
 
 
 def _stopped_cluster_errors(inventory: Inventory, hosts: t.Mapping[str, Host]) -> t.Iterator[str]:
@@ -152,7 +163,7 @@ def _identity_errors(name: str, running: RunningCluster, address: str) -> t.Iter
             yield f"{name} has the files of a cluster, and is not a member of the running one: first wipe it with {_removal_command(name)}"
     elif name in running.view.joined and not (host.author == "ours" and host.joined):
         yield f"another host runs in the cluster as {name}, at {node['address']}: put that host back into the inventory, and run {_removal_command(name)}"
-    elif running.view.is_same_address(node["address"], address):
+    elif is_same_address(node["address"], address, running.hosts):
         return
     elif host.is_established:
         yield f"{name} has the address {node['address']} in the cluster, and Corosync cannot change it to {address}: keep it, with sso_cluster_link_address"

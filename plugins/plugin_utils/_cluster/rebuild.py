@@ -13,6 +13,7 @@ import dataclasses
 import typing as t
 from xml.etree import ElementTree
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import is_same_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF, TIMED_OUT
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
@@ -111,7 +112,7 @@ def _living_member_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> 
     reused = [link_address(name=name, hostvars=rebuild.hostvars) for name in rebuild.members]
     alive = {name for host in survivors.values() for name in host.joined}
     for host in survivors.values():
-        alive |= {name for name in host.switched_on if not any(host.is_same_address(host.nodes[name]["address"], each) for each in reused)}
+        alive |= {name for name in host.switched_on if not any(is_same_address(host.nodes[name]["address"], each, survivors) for each in reused)}
     environments = [rebuild.hostvars[name].get("__sso_info", {}).get("environment") for name in rebuild.servers]
     alive |= {each["master"] for each in environments if each and master_is_active(each)}
     for name in sorted(alive.intersection(rebuild.lost)):

@@ -41,7 +41,12 @@ class Host:
     locations: t.Sequence[Fields] = ()
     promoted: Fields = dataclasses.field(default_factory=dict)
     obstacles: t.Sequence[Fields] = ()
-    resolved: Fields = dataclasses.field(default_factory=dict)
+    # About the addresses that the task has named.
+    resolved: Fields = dataclasses.field(default_factory=dict)  # the IP addresses of each
+    remote: t.Sequence[str] = ()  # those that are in none of the host's networks
+    own_addresses: t.Sequence[str] = ()
+    answers: Fields = dataclasses.field(default_factory=dict)  # whether a host has accepted or refused a connection, if one was tried
+    floating: Fields = dataclasses.field(default_factory=dict)  # the present address of each of our resources that has one
     switched_on: t.Sequence[str] = ()
     database: Fields = dataclasses.field(default_factory=dict)  # /etc/holdfast/sso-database.json
     data: Fields = dataclasses.field(default_factory=dict)  # the `mark` of each data directory of PostgreSQL, and whether it `is_used`
@@ -54,9 +59,6 @@ class Host:
     def is_established(self) -> bool:
         """Whether the host has ever been part of a complete cluster of ours."""
         return self.author == "ours" and self.has_resources
-
-    def is_same_address(self, one: str, other: str) -> bool:
-        return bool(set(self.resolved.get(one, [one])) & set(self.resolved.get(other, [other])))
 
     def is_majority(self, present: int, nodes: int) -> bool:
         """Whether so many members, with the vote that the quorum device gives now, have a quorum in a cluster of this size."""

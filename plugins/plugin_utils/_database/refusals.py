@@ -44,13 +44,3 @@ def cluster_errors(*, groups: t.Mapping[str, t.Sequence[str]], address: str, rea
             " --limit, and find out why the others do not answer"
         )
     return errors
-
-
-def lookup_errors(*, name: str, results: t.Sequence[t.Mapping[str, t.Any]], addresses: t.Mapping[str, str]) -> list[str]:
-    """`results` are those of getent on the member `name`, one for each other member."""
-    return [
-        f"{name} does not know the address of {addresses[each['item']]}: set sso_database_member_address of {each['item']} to its address, or make"
-        f" sure that {name} can resolve the name (getent ahosts {addresses[each['item']]})"
-        for each in results
-        if each.get("rc", 0) != 0
-    ]

@@ -18,12 +18,22 @@
 
 - name: Refuse what cannot work, and list every reason
   holdfast.sso.refuse:
-    heading: refused, and nothing was changed
     reasons: "{{ _sso_member_plan.errors + (_sso_cluster_errors if _sso_configures_members else []) }}"
+    warnings: "{{ _sso_member_plan.warnings }}"
   vars:
     # With --limit, site.yml may have only a former member here.
     _sso_configures_members: "{{ _sso_also_asked is not defined or ansible_play_hosts | intersect(_sso_members) is truthy }}"
   run_once: true
+
+# The role database_cluster checks this too, but site.yml has changed the cluster by then.
+- name: Refuse addresses that cannot work for the database
+  ansible.builtin.include_role:
+    name: holdfast.sso.database_cluster
+    tasks_from: addresses
+  when:
+    - _sso_also_asked is defined  # another playbook may give that role its variables later
+    - sso_topology == 'database_cluster' and 'sso_database' in group_names
+    - groups['sso_database'] is subset(ansible_play_hosts)
 
 - name: Show the changes of the members
   ansible.builtin.debug:

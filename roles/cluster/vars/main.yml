@@ -39,12 +39,19 @@ _sso_properties:
   # before Pacemaker decides.
   transition-delay: 200ms
 
+_sso_cluster_questions: >-
+  {{ '_cluster.addresses.plan_cluster_questions' | holdfast.sso._decide(
+       members=_sso_members, devices=_sso_quorum_devices, hostvars=hostvars, floating=sso_cluster_address | default('', true),
+       checks_ports=sso_check_ports | default(true) | bool) }}
 _sso_survey: "{{ __sso_listed_members.results + __sso_unlisted_members.results }}"
 _sso_cluster_errors: >-
   {{ '_cluster.refusals.preflight_errors' | holdfast.sso._decide(
        members=_sso_members, quorum_devices=_sso_quorum_devices, reached=ansible_play_hosts, results=_sso_survey, hostvars=hostvars,
        name=sso_cluster_name | string, token=sso_cluster_token | int, token_retransmits=_sso_token_retransmits,
-       properties=sso_cluster_properties | holdfast.sso.as_dict, clock_tolerance=sso_cluster_clock_tolerance | int, config=_sso_corosync_config) }}
+       properties=sso_cluster_properties | holdfast.sso.as_dict, clock_tolerance=sso_cluster_clock_tolerance | int, config=_sso_corosync_config)
+     + '_cluster.addresses.cluster_errors' | holdfast.sso._decide(
+         members=_sso_members, devices=_sso_quorum_devices, hostvars=hostvars, results=_sso_survey,
+         floating=sso_cluster_address | default('', true), interface=sso_cluster_interface | default('', true)) }}
 _sso_cluster_guard: /usr/local/lib/holdfast/sso-cluster-guard
 # While this file exists, a host that is no member any more has a valid certificate for the quorum device.
 _sso_stray_certificate: /etc/corosync/holdfast-stray-certificate

@@ -25,21 +25,6 @@
   notify: Check and reload PostgreSQL
 
 # pg_hba.conf needs addresses, because PostgreSQL would use reverse DNS to check a name.
-- name: Look up the addresses of members that are given by name
-  ansible.builtin.command:
-    argv: [getent, ahosts, "{{ _sso_member_addresses[item] }}"]
-  loop: "{{ _sso_database_members | difference([inventory_hostname]) | sort }}"
-  when: _sso_member_addresses[item] is not match('^([0-9.]+|.*:.*)$')
-  register: __sso_resolved
-  check_mode: false
-  changed_when: false
-  failed_when: false  # the next task reports this, with an explanation
-
-- name: Refuse a member whose name cannot be looked up
-  holdfast.sso.refuse:
-    reasons: >-
-      {{ '_database.refusals.lookup_errors' | holdfast.sso._decide(name=inventory_hostname, results=__sso_resolved.results, addresses=_sso_member_addresses) }}
-
 # Allow only the other members, by their own addresses. A primary must not replicate from itself through the floating address.
 - name: Let the other members replicate by certificate, and refuse all others
   ansible.builtin.blockinfile:
@@ -47,9 +32,8 @@
     marker: "# {mark} holdfast.sso replication"
     insertbefore: BOF
     block: |
-      {% for found in __sso_resolved.results %}
-      {% for address in ([_sso_member_addresses[found.item]] if found is skipped else found.stdout_lines | map('split') | map('first') | unique | sort)
-           | holdfast.sso.client_addresses %}
+      {% for name in _sso_database_members if name != inventory_hostname %}
+      {% for address in __sso_addresses.member.resolved[_sso_member_addresses[name]] | holdfast.sso.client_addresses %}
       hostssl replication {{ _sso_database_replicator }} {{ address }} cert map={{ _sso_database_replication_map }}
       hostssl postgres {{ _sso_database_replicator }} {{ address }} cert map={{ _sso_database_replication_map }}
       {% endfor %}

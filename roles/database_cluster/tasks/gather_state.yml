@@ -1,8 +1,8 @@
 ---
-- name: Record the address at which the others reach this member
+- name: Record that Pacemaker runs this PostgreSQL
   ansible.builtin.set_fact:
-    _sso_member_address: "{{ sso_database_member_address }}"
     _sso_database_is_member: true
+    _sso_database_runs: true  # forget what an earlier playbook of this run has found
 
 - name: Check whether Pacemaker runs the database, and whether this member is new, on standby, or its restart was interrupted
   ansible.builtin.command:

@@ -8,6 +8,9 @@
 - name: Refuse what cannot work with several members
   ansible.builtin.import_tasks: preflight.yml
 
+- name: Refuse addresses that cannot work
+  ansible.builtin.import_tasks: addresses.yml
+
 - name: Check the present state
   ansible.builtin.import_tasks: gather_state.yml
 
@@ -37,13 +40,12 @@
       run_once: true
       when: not ansible_check_mode
 
-    - name: Give PostgreSQL a certificate that is also valid for the floating address
+    - name: Give PostgreSQL a certificate that is also valid for the floating address and the member's own
       ansible.builtin.include_role:
         name: holdfast.sso.database
         tasks_from: certificate
       vars:
-        sso_certificate_names: >-
-          {{ hostvars[inventory_hostname].sso_certificate_names | default([]) | holdfast.sso.as_list + ['IP:' ~ _sso_database_floating] }}
+        sso_certificate_names: "{{ _sso_database_names + [_sso_member_address] }}"
 
     - name: Configure PostgreSQL
       ansible.builtin.import_tasks: configure.yml

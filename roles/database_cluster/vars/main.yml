@@ -2,6 +2,7 @@
 _sso_database_members: "{{ groups['sso_database'] | default([]) | sort }}"
 _sso_database_floating: "{{ sso_database_address | default('', true) | regex_replace('/.*$', '') }}"
 _sso_database_floating_prefix: "{{ sso_database_address | default('', true) | regex_search('[0-9]+$') }}"
+_sso_database_names: "{{ hostvars[inventory_hostname].sso_certificate_names | default([]) | holdfast.sso.as_list + ['IP:' ~ _sso_database_floating] }}"
 _sso_database_replicator: sso_replicator
 _sso_database_replication_map: sso_replication
 _sso_database_agent: /usr/lib/ocf/resource.d/holdfast/sso-database

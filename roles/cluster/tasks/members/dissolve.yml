@@ -13,9 +13,17 @@
 
 - name: Refuse to give up the old cluster, and list every reason
   holdfast.sso.refuse:
-    heading: the rebuild was refused, and nothing was changed
+    heading: the rebuild was refused
     reasons: "{{ _sso_rebuild.errors + _sso_cluster_errors }}"
   run_once: true
+
+- name: Refuse addresses that cannot work for the database
+  ansible.builtin.include_role:
+    name: holdfast.sso.database_cluster
+    tasks_from: addresses
+  when:
+    - sso_topology == 'database_cluster' and 'sso_database' in group_names
+    - groups['sso_database'] is subset(ansible_play_hosts)
 
 - name: Show the changes of the members
   ansible.builtin.debug:

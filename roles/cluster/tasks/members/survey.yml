@@ -3,7 +3,8 @@
 - name: Ask the members for the state of their cluster
   holdfast.sso._cluster_info: &survey
     may_be_down: true
-    addresses: "{{ '_cluster.members.link_addresses' | holdfast.sso._decide(names=_sso_members, hostvars=hostvars) }}"
+    addresses: "{{ _sso_cluster_questions.addresses }}"
+    ports: "{{ _sso_cluster_questions.ports }}"
     probed: "{{ _sso_lost_members | default([]) }}"
   delegate_to: "{{ item }}"
   loop: "{{ (_sso_members + _sso_also_asked | default([]) | select('in', groups['all']) | list) | unique }}"

@@ -12,7 +12,6 @@ import subprocess
 import sys
 
 import pytest
-import yaml
 
 ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/database_cluster"
 MEMBERS: dict[str, object] = {"n1": {}, "n2": {}, "n3": {}}
@@ -43,13 +42,3 @@ def test_every_reason_is_printed_once_on_its_own_line(tmp_path: pathlib.Path) ->
     reasons = ("both must have the same hosts", "has 4 hosts", "an address with its prefix", "reaches only n1, n2")
     lines = (done.stdout + done.stderr).splitlines()
     assert [[reason for reason in reasons if reason in line] for line in lines if any(reason in line for reason in reasons)] == [[each] for each in reasons]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("code", "refusals"), [(0, 0), (2, 1)])
-def test_only_a_name_that_cannot_be_looked_up_is_refused(tmp_path: pathlib.Path, code: int, refusals: int) -> None:
-    tasks = [task for task in yaml.safe_load((ROLE / "tasks/configure.yml").read_text(encoding="utf-8")) if "holdfast.sso.refuse" in task]
-    results = [{"item": "n2", "skipped": True}, {"item": "n3", "rc": code}]
-    variables = {"__sso_resolved": {"results": results}, "_sso_member_addresses": {"n2": "192.0.2.2", "n3": "n3.example"}}
-    done = run(tmp_path, {"sso_database": {"hosts": {"n1": {}}}}, {"vars": variables, "tasks": tasks})
-    assert (done.returncode, done.stdout.count("n1 does not know the address of n3.example")) == (code, refusals), done.stdout
