@@ -29,15 +29,12 @@
   vars: *keys
   block:
     - name: Make a directory on the control node that only this user can open
-      ansible.builtin.tempfile:
-        state: directory
-        prefix: holdfast-
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.tempfile
+        args:
+          state: directory
+          prefix: holdfast-
       register: __sso_carrier
-      delegate_to: localhost
-      vars: &control_node
-        ansible_connection: local
-        ansible_python_interpreter: "{{ ansible_playbook_python }}"
-        ansible_become: false
       run_once: true
       changed_when: false
 
@@ -64,11 +61,11 @@
       no_log: true
   always:
     - name: Remove the key from the control node
-      ansible.builtin.file:
-        path: "{{ __sso_carrier.path }}"
-        state: absent
-      delegate_to: localhost
-      vars: *control_node
+      holdfast.sso._on_control_node:
+        module: ansible.builtin.file
+        args:
+          path: "{{ __sso_carrier.path }}"
+          state: absent
       run_once: true
       changed_when: false
       when: __sso_carrier.path is defined

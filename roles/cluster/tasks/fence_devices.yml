@@ -20,7 +20,7 @@
     _sso_devices: "{{ '_cluster.refusals.judge_fence_devices' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
 
 - name: Name the parameters that fence agents ignore
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_devices.ignored }}"
   vars: *devices
   run_once: true

@@ -2,6 +2,10 @@
 # Corosync, Pacemaker and fencing. The roles cluster_master and database_cluster add the resources, and refuse what cannot work for these.
 # Before this role, site.yml refuses groups that do not fit sso_topology (plugins/plugin_utils/_preflight/environment.py).
 # The names below say what this role refuses, and plugins/plugin_utils/_cluster/refusals.py has the details.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Refuse a distribution, groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
   ansible.builtin.import_tasks: preflight.yml
   when: not _sso_is_planned | default(false)

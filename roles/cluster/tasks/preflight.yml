@@ -36,7 +36,7 @@
     - groups['sso_database'] is subset(ansible_play_hosts)
 
 - name: Show the changes of the members
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_member_plan.steps | map(attribute='text') }}"
   changed_when: ansible_check_mode
   run_once: true

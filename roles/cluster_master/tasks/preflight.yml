@@ -19,7 +19,7 @@
     reasons: "{{ _sso_master_cluster.errors }}"
 
 - name: Warn that this cluster fences nobody
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       Fencing is off in this cluster. A split can leave it with two databases, and then with two masters. Configure fencing, then
       set stonith-enabled to true, or fencing-enabled from Pacemaker 3.0.2 on

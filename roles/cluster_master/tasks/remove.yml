@@ -12,7 +12,7 @@
   ansible.builtin.import_tasks: remove_agent.yml
 
 - name: Show the next steps
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       No server of {{ sso_environment }} is the master now: every server continues to decrypt, but none can encrypt. Set sso_topology to
       standby_promotion and name hosts in sso_master and sso_standbys, run site.yml, then promote_master.yml -e sso_new_master=HOST

@@ -25,7 +25,7 @@
       changed_when: false
 
     - name: Report why PostgreSQL did not restart
-      ansible.builtin.debug:
+      holdfast.sso._report:
         msg: "{{ __sso_restart_journal.stdout_lines + __sso_restart_log.stdout_lines }}"
 
     - name: Start PostgreSQL, unless its settings prevent that

@@ -1,4 +1,8 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Load the variables of the role database, and refuse what cannot work with it
   ansible.builtin.include_role:
     name: holdfast.sso.database

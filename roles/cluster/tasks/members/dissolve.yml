@@ -26,7 +26,7 @@
     - groups['sso_database'] is subset(ansible_play_hosts)
 
 - name: Show the changes of the members
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: >-
       give up {{ _sso_lost_members | join(', ') }}, and form a new cluster of {{ _sso_members | join(', ') }}
       {{- ' with the data of ' ~ _sso_rebuild.survivors | first if _sso_rebuild.survivors and sso_topology == 'database_cluster' else '' }}

@@ -1,6 +1,6 @@
 ---
 - name: Show the change of the members
-  ansible.builtin.debug:
+  holdfast.sso._report:
     msg: "{{ _sso_leaving.steps | map(attribute='text') or 'delete the files of the old cluster on ' ~ sso_removed_server }}"
   changed_when: ansible_check_mode
   run_once: true
