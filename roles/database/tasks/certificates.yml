@@ -21,7 +21,7 @@
 
 - name: Close the connections of a removed server
   ansible.builtin.command:
-    argv: "{{ _sso_psql + ['--port=' ~ _sso_cluster.port, '--set=server=' ~ sso_removed_server] }}"
+    argv: "{{ _sso_database_psql + ['--port=' ~ _sso_cluster.port, '--set=server=' ~ sso_removed_server] }}"
     stdin: >-
       SELECT pg_terminate_backend(s.pid) FROM pg_stat_ssl s JOIN pg_stat_activity a USING (pid)
       WHERE a.usename = '{{ _sso_database_role }}' AND s.client_dn LIKE '%CN=' || :'server'

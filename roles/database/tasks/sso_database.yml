@@ -1,7 +1,7 @@
 ---
 - name: Make the SSO database and its owner, and keep other roles out
   ansible.builtin.command:
-    argv: "{{ _sso_psql + ['--port=' ~ (_sso_cluster.port if ansible_check_mode else sso_database_port | int)] }}"
+    argv: "{{ _sso_database_psql + ['--port=' ~ (_sso_cluster.port if ansible_check_mode else sso_database_port | int)] }}"
     stdin: "{{ lookup('ansible.builtin.template', 'sso_database.sql.j2') }}"
   # Remove limits that others may have set for every login.
   environment:

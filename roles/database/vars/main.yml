@@ -50,4 +50,4 @@ _sso_database_session:
   search_path: public
 # Ansible becomes only root. Becoming another user would need more of sudo, and pipelining or the package acl.
 _sso_as_postgres: [/usr/sbin/runuser, -u, postgres, --, env, --chdir=/]
-_sso_psql: "{{ _sso_as_postgres + [_sso_database_binaries ~ '/psql', '-XAt', '--no-password', '--set=ON_ERROR_STOP=1', '--dbname=postgres'] }}"
+_sso_database_psql: "{{ _sso_as_postgres + [_sso_database_binaries ~ '/psql', '-XAt', '--no-password', '--set=ON_ERROR_STOP=1', '--dbname=postgres'] }}"

@@ -1,7 +1,7 @@
 ---
 - name: Make the login for replication, with the rights for rewinds and elections
   ansible.builtin.command:
-    argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int] }}"
+    argv: "{{ _sso_database_psql + ['--port=' ~ sso_database_port | int] }}"
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"
   environment:
     PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }}"

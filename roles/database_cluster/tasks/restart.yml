@@ -4,7 +4,7 @@
   block:
     - name: Find the members that follow the primary
       ansible.builtin.command:
-        argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int] }}"
+        argv: "{{ _sso_database_psql + ['--port=' ~ sso_database_port | int] }}"
         stdin: SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY flush_lsn DESC
       register: __sso_followers
       failed_when: __sso_followers is failed or __sso_followers.stdout == ''

@@ -39,7 +39,7 @@
 
 - name: Wait until this member is the primary or follows it again
   ansible.builtin.command:
-    argv: "{{ _sso_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
+    argv: "{{ _sso_database_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
   register: __sso_follows
   until: __sso_follows.stdout | default('') | trim != ''
   retries: 30

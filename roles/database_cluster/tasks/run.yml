@@ -52,7 +52,7 @@
 
     - name: Wait until this member is the primary or follows it
       ansible.builtin.command:
-        argv: "{{ ['timeout', '10'] + _sso_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
+        argv: "{{ ['timeout', '10'] + _sso_database_psql + ['--port=' ~ sso_database_port | int, '--command', _sso_database_part] }}"
       register: __sso_role
       until: __sso_role.stdout | default('') | trim != ''
       retries: 60
