@@ -15,7 +15,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    ansible_ssh_pipelining: true
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
     # Wait for a dead host only once, and for at most three seconds.
     ansible_ssh_timeout: 3
     ansible_timeout: 3

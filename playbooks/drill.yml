@@ -14,7 +14,7 @@
   strategy: linear
   gather_facts: false
   vars:
-    ansible_ssh_pipelining: true
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
     - name: Continue without hosts that do not answer
       ansible.builtin.include_role:

@@ -34,8 +34,12 @@ class ActionModule(ShellAction):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
+        had_pipelining = self._connection.is_pipelining_enabled()
         try:
-            files = self.run_script(SCRIPT.format(paths=" ".join(map(quote_path, options["paths"]))))
+            files = self.run_first_script(SCRIPT.format(paths=" ".join(map(quote_path, options["paths"]))))
         except AnsibleActionFail as error:
             return {"failed": True, "rc": 1, "msg": error.message}
-        return {"changed": False, "rc": 0, "stdout": files.rstrip("\n"), "stdout_lines": files.splitlines()}
+        result = {"changed": False, "rc": 0, "stdout": files.rstrip("\n"), "stdout_lines": files.splitlines()}
+        if had_pipelining and not self._connection.is_pipelining_enabled():
+            result["ansible_facts"] = {"sso_pipelining": False}  # see the action server_info
+        return result

@@ -90,7 +90,7 @@ def probe_database(shell: Shell, url: str, password_file: str, status: t.Mapping
         return None
     if url.startswith("sqlite:///") and not os.path.exists(url[len("sqlite:///") :]):
         return EMPTY  # a connection would create the file
-    output = shell("cd / && " + shlex.join(["runuser", "-u", "ssod", "--", SSOD_PYTHON, "-I", "-B", "-c", PROBE, url, password_file]))
+    output = shell("cd / && " + shlex.join(["/usr/sbin/runuser", "-u", "ssod", "--", SSOD_PYTHON, "-I", "-B", "-c", PROBE, url, password_file]))
     return dict(json.loads(output)) if output else None
 
 
@@ -114,7 +114,7 @@ def find_postgresql_parts(shell: Shell, clusters: t.Sequence[PostgresCluster]) -
 def _has_environment(shell: Shell, cluster: PostgresCluster) -> str:
     def ask(database: str, question: str) -> str:
         psql = [f"{cluster.binaries}/psql", "-XAtq", "--no-password", f"--port={cluster.port}", f"--dbname={database}", f"--command=SELECT {question}"]
-        return shell("cd / && " + shlex.join(["runuser", "-u", "postgres", "--", *psql]))
+        return shell("cd / && " + shlex.join(["/usr/sbin/runuser", "-u", "postgres", "--", *psql]))
 
     if os.geteuid() == 0 and not os.path.exists(f"{cluster.data_directory}/PG_VERSION"):
         return "f"

@@ -106,7 +106,7 @@ def find_unmounted(module: AnsibleModule, path: str) -> str | None:
 
 
 def is_writable(module: AnsibleModule, path: str) -> bool:
-    return bool(module.run_command(["runuser", "-u", module.params["user"], "--", "test", "-d", path, "-a", "-w", path, "-a", "-x", path])[0] == 0)
+    return bool(module.run_command(["/usr/sbin/runuser", "-u", module.params["user"], "--", "test", "-d", path, "-a", "-w", path, "-a", "-x", path])[0] == 0)
 
 
 def can_be_replaced(path: str) -> bool:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import shlex
 
-from ansible.errors import AnsibleActionFail
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.action import ActionBase
 
 # A login script or sudo may print other text before this line.
@@ -18,6 +18,16 @@ BEGINNING = "== holdfast\n"
 
 
 class ShellAction(ActionBase):
+    def run_first_script(self, script: str) -> str:
+        """Like `run_script`, for a script that only reads. It switches pipelining off if sudo refuses it, as with the option requiretty."""
+        try:
+            return self.run_script(script)
+        except AnsibleError as error:
+            if isinstance(error, AnsibleConnectionFailure) or not self._connection.is_pipelining_enabled():
+                raise
+        self._connection.set_option("pipelining", False)
+        return self.run_script(script)
+
     def run_script(self, script: str) -> str:
         """Returns its standard output. Raises AnsibleActionFail."""
         script = f"exec 2>/dev/null\nprintf '%s' {shlex.quote(BEGINNING)}\n{script}"

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.errors import AnsibleError
 
 try:
     from ansible.template import trust_as_template
@@ -48,14 +48,7 @@ def list_inventory_servers(task_vars: t.Mapping[str, t.Any]) -> list[dict[str, s
 
 class DeliveryAction(ShellAction):
     def read_host(self) -> Host:
-        """A sudo with the option requiretty refuses pipelining."""
-        try:
-            return parse_host(self.run_script(SCRIPT))
-        except AnsibleError as error:
-            if isinstance(error, AnsibleConnectionFailure) or not self._connection.is_pipelining_enabled():
-                raise
-        self._connection.set_option("pipelining", False)
-        return parse_host(self.run_script(SCRIPT))
+        return parse_host(self.run_first_script(SCRIPT))
 
     def render_templates(self, deliveries: t.Iterable[Delivery]) -> dict[str, str]:
         """By `dest`."""

@@ -66,13 +66,14 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
     is_new = host["rights_check"] == "new"
     is_predicting = wanted.check_mode and (not is_installed or is_new or was_removed)
     directories = [each for each in wanted.directories if not _has_permissions(host, each)]
-    if wanted.check_mode and wanted.user not in host["accounts"]:
+    has_user = wanted.user in host["accounts"].get(wanted.user, ())  # in the group of the same name
+    if wanted.check_mode and not has_user:
         directories = [each for each in directories if each["owner"] != wanted.user]  # Ansible would warn of the missing user
     steps = {
         "install/firewall": wanted.manages_firewall,
         "install/packages": platform["os"]["python_packages"] and platform["python"] not in platform["pythons"],
         "install/selinux": wanted.manages_selinux and platform["has_selinux"],
-        "install/user": wanted.user not in host["accounts"] or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
+        "install/user": not has_user or wanted.administrators not in host["accounts"].get(wanted.operator, ()),
         "install/directories": directories,
         "install/venv": not is_installed,
         # No ssod runs yet that this could disturb, and the role pki needs the Python of this version.
@@ -171,7 +172,7 @@ def migration_command(*, home: str, user: str, config: str, is_staged: bool, sta
     `is_staged`: the version's configuration still has the suffix `.next`. `states` are those of all hosts, because the host that migrates
     may be new, and know nothing of the environment.
     """
-    command = ["runuser", "-u", user, "--", "sh", "-c", 'umask 077; exec "$@"', "sh", f"{home}/bin/ssoctl", "database", "migrate"]
+    command = ["/usr/sbin/runuser", "-u", user, "--", "sh", "-c", 'umask 077; exec "$@"', "sh", f"{home}/bin/ssoctl", "database", "migrate"]
     has_environment = any("ledger" in state.get("host", {}).get("parts", ()) for state in states)
     return [*command, "--config", config + ".next" * is_staged, *["--existing"] * has_environment, *["--check"] * only_check]
 

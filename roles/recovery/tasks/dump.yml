@@ -8,7 +8,7 @@
 
 - name: Check whether this is the primary
   ansible.builtin.command:
-    argv: [runuser, -u, postgres, --, psql, --no-psqlrc, --tuples-only, --no-align, "--port={{ __sso_dumped_postgresql.cluster.port }}",
+    argv: [/usr/sbin/runuser, -u, postgres, --, psql, --no-psqlrc, --tuples-only, --no-align, "--port={{ __sso_dumped_postgresql.cluster.port }}",
            --command, "SELECT NOT pg_is_in_recovery()", "{{ _sso_database }}"]
     chdir: /
   register: __sso_primary
@@ -45,11 +45,11 @@
         umask 077
         cd /
         {% if sso_database_engine == 'postgresql' %}
-        runuser -u postgres -- pg_dump --format=custom --port={{ __sso_dumped_postgresql.cluster.port }} {{ _sso_database }} >"$place"/{{ _sso_dump_name }}
+        /usr/sbin/runuser -u postgres -- pg_dump --format=custom --port={{ __sso_dumped_postgresql.cluster.port }} {{ _sso_database }} >"$place"/{{ _sso_dump_name }}
         {% else %}
-        copy=$(runuser -u {{ _sso_user }} -- mktemp --directory /var/tmp/holdfast-dump.XXXXXX)
+        copy=$(/usr/sbin/runuser -u {{ _sso_user }} -- mktemp --directory /var/tmp/holdfast-dump.XXXXXX)
         trap 'rm -rf "$copy"' EXIT
-        runuser -u {{ _sso_user }} -- {{ _sso_ssoctl }} database dump --config {{ _sso_config }} --output "$copy"/copy
+        /usr/sbin/runuser -u {{ _sso_user }} -- {{ _sso_ssoctl }} database dump --config {{ _sso_config }} --output "$copy"/copy
         cat "$copy"/copy >"$place"/{{ _sso_dump_name }}
         {% endif %}
         chown --reference="$place" "$place"/{{ _sso_dump_name }}

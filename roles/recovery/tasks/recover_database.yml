@@ -45,7 +45,7 @@
 
     - name: Migrate it to this version
       ansible.builtin.command:
-        argv: [runuser, -u, "{{ _sso_engine.user }}", --, "{{ _sso_prover }}", database, migrate, --database, "{{ _sso_engine.url }}"]
+        argv: [/usr/sbin/runuser, -u, "{{ _sso_engine.user }}", --, "{{ _sso_prover }}", database, migrate, --database, "{{ _sso_engine.url }}"]
         chdir: /
       changed_when: true
 

@@ -20,7 +20,7 @@
     done
     {% for each in __sso_platform.host.postgresql %}
     ls {{ (each.configuration ~ '/conf.d/holdfast.conf') | quote }} 2>/dev/null
-    runuser -u postgres -- {{ (each.binaries ~ '/psql') | quote }} -XAt --port={{ each.port | int }} --dbname={{ _sso_database }} 2>/dev/null \
+    /usr/sbin/runuser -u postgres -- {{ (each.binaries ~ '/psql') | quote }} -XAt --port={{ each.port | int }} --dbname={{ _sso_database }} 2>/dev/null \
       --command="SELECT 'the database {{ _sso_database }} of PostgreSQL {{ each.version }}/{{ each.name }}' WHERE to_regclass('environment') IS NOT NULL"
     {% endfor %}
     cat {{ _sso_recovery_mark }} 2>/dev/null || true

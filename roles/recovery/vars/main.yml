@@ -10,8 +10,7 @@ _sso_environment_backup_dir: "{{ sso_environment_backup_dir | holdfast.sso.full_
 _sso_dumped: "{{ hostvars[groups['_sso_dumped'] | default([inventory_hostname]) | first] }}"
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
 
-# Files here are in memory, so that no disk keeps them (see vars/main.yml of the role master).
-_sso_memory: /dev/shm
+# Files here are in memory, so that no disk keeps them.
 _sso_credentials_on_host: /run/holdfast-proof
 _sso_scratch: /var/cache/holdfast-proof
 _sso_proof_unit: holdfast-proof

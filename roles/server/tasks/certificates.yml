@@ -37,6 +37,6 @@
 # This command opens a new connection with the certificate on the disk. The open connections of ssod may still use the old one.
 - name: Check that this server and the SSO database accept each other's certificates
   ansible.builtin.command:
-    argv: [runuser, -u, "{{ _sso_user }}", --, "{{ _sso_ssoctl }}", database, migrate, --check, --config, "{{ _sso_config }}"]
+    argv: [/usr/sbin/runuser, -u, "{{ _sso_user }}", --, "{{ _sso_ssoctl }}", database, migrate, --check, --config, "{{ _sso_config }}"]
   changed_when: false
   when: not ansible_check_mode

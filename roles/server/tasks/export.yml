@@ -12,7 +12,7 @@
       check_mode: false
 
     - name: Export the store
-      ansible.builtin.shell: umask 077 && runuser -u {{ sso_operator }} -- {{ _sso_ssoctl }} export >{{ __sso_store.path }}/store.yml
+      ansible.builtin.shell: umask 077 && /usr/sbin/runuser -u {{ sso_operator }} -- {{ _sso_ssoctl }} export >{{ __sso_store.path }}/store.yml
       args:
         chdir: /
       environment:

@@ -62,7 +62,7 @@
 
     - name: List the Windows accounts in them
       ansible.builtin.command:
-        argv: "{{ ['runuser', '-u', sso_operator, '--', _sso_ssoctl, 'original', 'accounts', '--output', _sso_original_accounts | basename]
+        argv: "{{ ['/usr/sbin/runuser', '-u', sso_operator, '--', _sso_ssoctl, 'original', 'accounts', '--output', _sso_original_accounts | basename]
                   + (['--environment', _sso_original_options.environment] if _sso_original_options.environment is defined else [])
                   + (['--encoding', _sso_original_options.encoding] if _sso_original_options.encoding is defined else [])
                   + _sso_original_files | map('basename') | list }}"

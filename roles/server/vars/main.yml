@@ -31,6 +31,8 @@ _sso_written: [_sso_plan, __sso_sealing, __sso_sealing_pin, __sso_sealing_token]
 
 # The unit creates its directory for state at its first start, but an SQLite database must be in it before that.
 _sso_directories:
+  - {dest: "{{ _sso_root }}", mode: "0755", owner: root, group: root}
+  - {dest: "{{ _sso_etc }}", mode: "0755", owner: root, group: root}
   - {dest: "{{ _sso_etc }}/tls", mode: "0755", owner: root, group: root}
   - {dest: "{{ _sso_sealing_dropin | dirname }}", mode: "0755", owner: root, group: root}
   - {dest: "{{ _sso_state }}", mode: "0700", owner: "{{ _sso_user }}", group: "{{ _sso_user }}"}

@@ -26,7 +26,7 @@
   rescue:
     - name: Ask the cluster for the reason
       ansible.builtin.command:
-        argv: [crm_mon, --one-shot, --inactive, --failcounts]
+        argv: [/usr/sbin/crm_mon, --one-shot, --inactive, --failcounts]
       register: __sso_why_not
       changed_when: false
 

@@ -1,7 +1,7 @@
 ---
 - name: Ask the cluster for its state, its name of the candidate, and its time
   ansible.builtin.shell: |
-    crm_mon --one-shot --output-as=xml && date --utc --date '+10 minutes' '+%Y-%m-%d %H:%M:%SZ' && crm_node --name
+    /usr/sbin/crm_mon --one-shot --output-as=xml && date --utc --date '+10 minutes' '+%Y-%m-%d %H:%M:%SZ' && /usr/sbin/crm_node --name
   delegate_to: "{{ _sso_candidate or inventory_hostname }}"
   run_once: true
   register: __sso_cluster

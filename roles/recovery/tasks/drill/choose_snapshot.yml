@@ -16,7 +16,7 @@
 
 - name: List the snapshots, to find the place of this one
   ansible.builtin.command:
-    argv: [runuser, -u, "{{ sso_operator }}", --, "{{ _sso_ssoctl }}", snapshot, list, --json]
+    argv: [/usr/sbin/runuser, -u, "{{ sso_operator }}", --, "{{ _sso_ssoctl }}", snapshot, list, --json]
     chdir: /
   delegate_to: "{{ __sso_asked.results[-1].item }}"
   register: __sso_listed

@@ -13,7 +13,7 @@
         cd /
         rm -rf {{ _sso_download }}
         install --directory --owner={{ _sso_user }} --mode=0700 {{ _sso_download }}
-        runuser -u {{ _sso_user }} -- {{ _sso_ssoctl }} snapshot fetch --json --output={{ _sso_download }} --rclone-config=/etc/ssod/rclone.conf \
+        /usr/sbin/runuser -u {{ _sso_user }} -- {{ _sso_ssoctl }} snapshot fetch --json --output={{ _sso_download }} --rclone-config=/etc/ssod/rclone.conf \
           --environment-id={{ _sso_choice.environment_id | ansible.builtin.quote }} -- {{ _sso_choice.source | ansible.builtin.quote }}
       delegate_to: "{{ _sso_choice.host or inventory_hostname }}"
       register: __sso_download

@@ -50,7 +50,7 @@
     - name: Fill the SSO database, in one transaction
       ansible.builtin.command:
         argv: >-
-          {{ ['runuser', '-u', _sso_user, '--', 'sh', '-c', 'umask 077; exec "$@"', 'sh', _sso_installed_in ~ '/bin/ssoctl', 'database', 'restore',
+          {{ ['/usr/sbin/runuser', '-u', _sso_user, '--', 'sh', '-c', 'umask 077; exec "$@"', 'sh', _sso_installed_in ~ '/bin/ssoctl', 'database', 'restore',
               _sso_restore_staging ~ '/database.sqlite', '--ledger', _sso_restore_staging ~ '/ledger.json',
               '--config', _sso_config if _sso_installation.is_current else _sso_config ~ '.next']
              + (['--replace', _sso_replaced_on_host ~ now(utc=true, fmt='/%Y%m%dT%H%M%SZ.sqlite')] if sso_replace_database | bool else [])

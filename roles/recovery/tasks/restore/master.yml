@@ -24,7 +24,7 @@
 
     - name: Let the cluster retry the promotions that have failed without the database
       ansible.builtin.command:
-        argv: [crm_resource, --cleanup, --resource, sso-master-clone]
+        argv: [/usr/sbin/crm_resource, --cleanup, --resource, sso-master-clone]
       changed_when: false
       when: sso_topology != 'standby_promotion'
 

@@ -8,7 +8,7 @@
 
 - name: Write back the rotations, revocations, withdrawals and newer rows that the servers have
   ansible.builtin.command:
-    argv: "{{ ['runuser', '-u', _sso_restored_operator, '--', _sso_ssoctl, 'database', 'repair', '--json'] + _sso_options }}"
+    argv: "{{ ['/usr/sbin/runuser', '-u', _sso_restored_operator, '--', _sso_ssoctl, 'database', 'repair', '--json'] + _sso_options }}"
     chdir: /
   vars:
     # Release 0.2.0 lacks the option. The playbook upgrades such a master, and then repairs again.

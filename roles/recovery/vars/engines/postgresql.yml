@@ -15,9 +15,9 @@ _sso_engine:
     # Even to read a database, SQLite may have to write files beside it.
     install --directory --owner=postgres --mode=0700 {{ _sso_scratch }}/sqlite
     install --owner=postgres --mode=0600 {{ _sso_scratch }}/dump {{ _sso_scratch }}/sqlite/dump
-    runuser -u postgres -- {{ _sso_prover | default('') }} database copy {{ _sso_scratch }}/sqlite/dump --database '{{ _sso_postgresql_url }}'
+    /usr/sbin/runuser -u postgres -- {{ _sso_prover | default('') }} database copy {{ _sso_scratch }}/sqlite/dump --database '{{ _sso_postgresql_url }}'
     {% else %}
-    runuser -u postgres -- pg_restore --port={{ _sso_cluster.port | default('') }} --dbname=sso_recovery --role=ssod --no-owner \
+    /usr/sbin/runuser -u postgres -- pg_restore --port={{ _sso_cluster.port | default('') }} --dbname=sso_recovery --role=ssod --no-owner \
       --no-privileges --exit-on-error --single-transaction <{{ _sso_scratch }}/dump
     {{ _sso_psql }} --dbname=sso_recovery --command={{ _sso_move_to_public | quote }}
     {% endif %}
@@ -27,7 +27,7 @@ _sso_engine:
     {{ _sso_psql }} --dbname=postgres --command='ALTER DATABASE sso_recovery RENAME TO sso'
 
 _sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/postgresql&port={{ _sso_cluster.port | default('') }}&options=-c%20role%3Dssod"
-_sso_psql: "runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster.port | default('') }}"
+_sso_psql: "/usr/sbin/runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster.port | default('') }}"
 _sso_recovery_locale: >-
   LOCALE 'C'{{ ' LOCALE_PROVIDER libc' if _sso_cluster.version | default(0) | int >= 15 else '' }}
 # The dump of an external database can have its tables in any schema. The servers look for them in `public`.

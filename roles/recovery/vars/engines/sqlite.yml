@@ -6,7 +6,7 @@ _sso_engine:
   url: "sqlite:///{{ _sso_state }}/sso.db.recovery"
   present: "{ [ ! -e {{ _sso_state }}/sso.db ] || echo recovered; }"
   signed: >-
-    runuser -u {{ _sso_user }} -- /opt/ssod/current/bin/python -I -c
+    /usr/sbin/runuser -u {{ _sso_user }} -- /opt/ssod/current/bin/python -I -c
     'import sqlite3, sys; db = sqlite3.connect(sys.argv[1]); print(*db.execute(sys.argv[2]).fetchone()); db.close()'
     {{ _sso_state }}/sso.db.recovery '{{ _sso_count_signatures }}'
   restore: |

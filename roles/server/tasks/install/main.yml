@@ -8,7 +8,7 @@
       - install/firewall     # if sso_firewalld_zone is set
       - install/packages     # if the host has no Python for ssod
       - install/selinux      # if sso_manage_selinux is true
-      - install/user         # if the user ssod is missing, or the operator is no SSO administrator
+      - install/user         # if the user ssod or its group is missing, or the operator is no SSO administrator
       - install/directories  # if one is missing, or has other permissions
       - install/venv         # if this build is not installed completely
       - version/switch       # if no version is the current one yet

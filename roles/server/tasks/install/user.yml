@@ -6,6 +6,7 @@
       - --inline
       - "g {{ _sso_administrators_group }} -"
       - 'u {{ _sso_user }} - "Holdfast SSO server" {{ _sso_state }}'
+      - "m {{ _sso_user }} {{ _sso_user }}"  # a user that exists already may have another primary group
       - "m {{ sso_operator }} {{ _sso_administrators_group }}"
   register: __sso_sysusers
   # systemd-sysusers prints only what it creates.

@@ -49,7 +49,7 @@
 # A restart can take longer than a standby waits before it takes over. Earlier versions of ssod have neither takeovers nor pauses.
 - name: Pause takeovers while the master restarts
   ansible.builtin.command:
-    argv: [runuser, -u, "{{ _sso_pausing_operator }}", --, "{{ _sso_ssoctl }}", master, pause, --for, 5m, "{{ _sso_pausing_for }}"]
+    argv: [/usr/sbin/runuser, -u, "{{ _sso_pausing_operator }}", --, "{{ _sso_ssoctl }}", master, pause, --for, 5m, "{{ _sso_pausing_for }}"]
   become: true
   delegate_to: "{{ _sso_pausing }}"
   run_once: true
@@ -98,7 +98,7 @@
   always:
     - name: Let the standbys take over again
       ansible.builtin.command:
-        argv: [runuser, -u, "{{ _sso_pausing_operator }}", --, "{{ _sso_ssoctl }}", master, resume, "{{ _sso_pausing_for }}"]
+        argv: [/usr/sbin/runuser, -u, "{{ _sso_pausing_operator }}", --, "{{ _sso_ssoctl }}", master, resume, "{{ _sso_pausing_for }}"]
       become: true
       delegate_to: "{{ _sso_pausing }}"
       run_once: true
