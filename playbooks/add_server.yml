@@ -48,14 +48,16 @@
   gather_facts: false
   any_errors_fatal: true
   vars: *fast
-  pre_tasks:
+  tasks:
     - name: Reset a host that was removed before
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/wipe
       when: __sso_info.server.removed | default(false)
-  roles:
-    - role: holdfast.sso.server
+
+    - name: Run the new SSO server
+      ansible.builtin.include_role:
+        name: holdfast.sso.server
 
 - name: Check that the server holds the master secret
   hosts: sso_servers

@@ -24,10 +24,9 @@
         public: false
 
     - name: Dump the SSO database
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: holdfast.sso.recovery
         tasks_from: dump
-        public: false
 
     - name: Find the host that answers and has the database
       ansible.builtin.group_by:
@@ -48,10 +47,9 @@
     - name: Back up the master secret
       block:
         - name: Back up the master secret
-          ansible.builtin.import_role:
+          ansible.builtin.include_role:
             name: holdfast.sso.master
             tasks_from: backup
-            public: false
       rescue:
         - name: Keep no dump without a backup
           ansible.builtin.import_role:

@@ -21,6 +21,6 @@
     ansible_timeout: 3
   tasks:
     - name: Refuse a control node without the environment's files
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: holdfast.sso.pki
         tasks_from: control_node

@@ -18,7 +18,7 @@
     _sso_lost_members: &lost "{{ sso_lost_members | holdfast.sso.as_list }}"
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: environment
 

@@ -14,6 +14,7 @@
   gather_facts: false
   vars: &fast
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+    _sso_is_restoring: true
   tasks:
     - name: Refuse a restore that cannot work, and open the snapshot
       ansible.builtin.include_role:
@@ -64,6 +65,7 @@
   ansible.builtin.import_playbook: site.yml
   when: not ansible_check_mode and not (_sso_restore.silent_members or _sso_restore.lacks_member)
   vars:
+    _sso_is_restoring: true
     _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
 
 # A database that is part of the cluster has kept its address.

@@ -17,7 +17,7 @@
     ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: environment
 
@@ -219,7 +219,7 @@
       ansible.builtin.include_role:
         name: holdfast.sso.cluster_master
         tasks_from: failover
-      when: not ansible_check_mode and _sso_restore is not defined  # an unfit member must not stop a restore
+      when: not ansible_check_mode and _sso_is_restoring is not defined  # an unfit member must not stop a restore
 
 - name: With sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/strict.yml

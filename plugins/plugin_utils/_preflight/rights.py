@@ -29,9 +29,14 @@ def possible_signers(servers: t.Sequence[str], hostvars: HostVariables) -> list[
         return not _has_keyring(hostvars[name].get("__sso_info") or {}), "_sso_rights_check" not in hostvars[name]
 
     def may_sign(variables: t.Mapping[str, t.Any]) -> bool:
-        return not variables.get("_sso_is_unconfigured") and not (variables.get("__sso_info") or {}).get("unreachable")
+        return not _is_new(variables) and not (variables.get("__sso_info") or {}).get("unreachable")
 
     return sorted((name for name in servers if may_sign(hostvars[name])), key=rank)
+
+
+def _is_new(variables: t.Mapping[str, t.Any]) -> bool:
+    """Whether the host has no ssod yet. An earlier playbook of the run may have found it new, and has then set it up."""
+    return bool(variables.get("_sso_is_unconfigured")) and "server" not in (variables.get("__sso_info") or {})
 
 
 def can_sign(info: ServerInfo) -> bool:
@@ -42,7 +47,7 @@ def can_sign(info: ServerInfo) -> bool:
 
 def new_server_checks_rights(answers: t.Sequence[ServerInfo], servers: t.Sequence[str], hostvars: HostVariables) -> bool:
     """A new server checks rights, unless other servers show that their environment has never done so."""
-    settings = {hostvars[name].get("_sso_rights_check") for name in servers if not hostvars[name].get("_sso_is_unconfigured")}
+    settings = {hostvars[name].get("_sso_rights_check") for name in servers if not _is_new(hostvars[name])}
     if "on" in settings or any(map(_has_checked, answers)):
         return True
     return "off" not in settings and not any("server" in info for info in answers)

@@ -1,5 +1,9 @@
 ---
 # Runs on all servers. Each has its own audit log.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask every server for its state
   ansible.builtin.include_role:
     name: holdfast.sso.server

@@ -10,6 +10,11 @@
     - name: Make this host no client
       ansible.builtin.meta: end_role
 
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+    allow_serial: true
+  run_once: true
+
 # A client that needs no change is asked three times: for its state, for its certificate, and for its deliveries.
 - name: Read the state of this host
   ansible.builtin.import_tasks: probe.yml

@@ -1,5 +1,9 @@
 ---
 # Runs on all servers. It revokes every key for which the client sso_removed_client has had a certificate.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask every server for its state
   ansible.builtin.include_role:
     name: holdfast.sso.server

@@ -1,5 +1,9 @@
 ---
 # The alert is only a reason to check. What happens next depends on the present state of the servers and the database.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask the servers for their state
   ansible.builtin.import_tasks: ask_one_server.yml
   vars:

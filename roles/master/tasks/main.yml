@@ -1,4 +1,9 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+    allow_serial: true
+  run_once: true
+
 # plan.yml decides which of these steps have work.
 - name: Find the master. In a new environment, make it and the master secret
   ansible.builtin.import_tasks: find_master.yml

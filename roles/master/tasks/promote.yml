@@ -1,5 +1,9 @@
 ---
 # This runs in an incident: it has few tasks, gathers no facts, asks nothing, and refuses before it changes anything.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Record the time
   ansible.builtin.import_tasks: record_step.yml
   vars:

@@ -1,4 +1,8 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Record the time
   ansible.builtin.import_tasks: record_step.yml
   vars:

@@ -1,4 +1,9 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+    allow_serial: true
+  run_once: true
+
 - name: Refuse what cannot work
   ansible.builtin.import_tasks: preflight.yml
 

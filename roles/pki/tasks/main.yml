@@ -1,4 +1,9 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+    allow_serial: true
+  run_once: true
+
 - name: Compare this host with the environment's CA
   when: sso_certificate_source == 'environment_ca'
   block:

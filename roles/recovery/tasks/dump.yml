@@ -1,5 +1,9 @@
 ---
 # Run this on the hosts of the SSO database. It makes one dump on the control node, and writes nothing to the database.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Find the PostgreSQL cluster
   holdfast.sso.database_state:
     cluster: "{{ sso_database_cluster | default('', true) }}"

@@ -1,6 +1,10 @@
 ---
 # Runs on all servers, after they have started. The server that becomes the master gets the master secret first, because only then can it
 # sign the enrolments.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Check whether there is a master
   holdfast.sso.server_info:
     caller: "{{ sso_operator | default('root') }}"

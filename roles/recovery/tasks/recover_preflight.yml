@@ -1,5 +1,9 @@
 ---
 # Runs on all hosts of the new environment. It refuses a recovery that cannot work, and marks the hosts as belonging to this dump.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Read the files
   ansible.builtin.import_tasks: recover/read_dump.yml
 

@@ -1,5 +1,9 @@
 ---
 # Runs on all hosts of the environment. It changes no host, and does the same in check mode.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Check which hosts answer, and refuse an inventory that cannot work
   ansible.builtin.include_role:
     name: holdfast.sso.server

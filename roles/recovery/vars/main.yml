@@ -76,7 +76,7 @@ _sso_newline: "\n"
 _sso_drill_report_dir: "{{ sso_drill_report_dir | default(_sso_environment_backup_dir ~ '/drills', true) | holdfast.sso.full_path }}"
 _sso_drill_report: "{{ _sso_drill_report_dir }}/{{ _sso_drilled_at | regex_replace('[-:]', '') }}"
 _sso_recoveries_dir: "{{ _sso_environment_backup_dir }}/recoveries"
-_sso_drill_proof: "{{ _sso_proof.proof | default(none) if not _sso_faults else none }}"
+_sso_drill_proof: "{{ _sso_proof.proof | default(none) if not _sso_drill_faults else none }}"
 _sso_drill_seconds: "{{ {'carry': _sso_carried_seconds | float} | combine(_sso_proof.seconds) if _sso_drill_proof else {} }}"
 _sso_drilled_files: "{{ 'its newest files' if sso_snapshot in ['', 'none'] else sso_snapshot }}"
 

@@ -1,5 +1,9 @@
 ---
 # Runs on all servers. It checks whether the server sso_new_server can be added. It changes nothing but the firewall of that server.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask every server for its state
   ansible.builtin.import_tasks: state/ask_servers.yml
   vars:
@@ -38,3 +42,4 @@
     _sso_revoked: "{{ hostvars[_sso_summary.asked].__sso_info.revocations | default([], true) | map(attribute='key') | list }}"
     _sso_used_elsewhere: >-
       {{ _sso_infos | dict2items | rejectattr('key', 'equalto', sso_new_server) | map(attribute='value.server.certificate.key', default='') | select | list }}
+  when: inventory_hostname == sso_new_server

@@ -1,6 +1,10 @@
 ---
 # Runs on all servers. It decides whether the replacement of the CA can go on to the step sso_ca_to. Every server must have completed the
 # previous step: a server that is down would come back with a certificate or a CA that the others no longer trust.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask every server for its state
   ansible.builtin.import_tasks: state/ask_servers.yml
 

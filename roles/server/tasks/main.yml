@@ -1,4 +1,8 @@
 ---
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Refuse what cannot work
   ansible.builtin.include_tasks: check/preflight.yml
   when: not _sso_is_checked  # site.yml has checked all hosts
@@ -16,9 +20,8 @@
   when: not _sso_is_predicting  # check mode stops on a host that lacks this version
   block:
     - name: Give this server a certificate
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: holdfast.sso.pki
-        public: false
 
     - name: Decide which of the next steps have work
       ansible.builtin.import_tasks: configure/plan.yml

@@ -1,5 +1,9 @@
 ---
 # Runs on all servers. It removes the server sso_removed_server from the environment, through one server that answers.
+- name: Refuse a play whose hosts do not run together
+  holdfast.sso._require_lockstep:
+  run_once: true
+
 - name: Ask every server for its state
   ansible.builtin.import_tasks: state/ask_servers.yml
 

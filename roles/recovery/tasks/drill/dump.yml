@@ -19,7 +19,7 @@
 
 - name: Check the files
   ansible.builtin.set_fact:
-    _sso_faults: >-
+    _sso_drill_faults: >-
       {{ '_drill.file_errors' | holdfast.sso._decide(
            found=__sso_drilled.results, checksums=[_sso_manifest.database.sha256, _sso_manifest.secret.sha256, _sso_secret.sha256],
            opener_error=_sso_opener.error) }}
@@ -30,12 +30,12 @@
     _sso_proved_engine: "{{ _sso_manifest.database.engine }}"
     _sso_proved_dump: "{{ _sso_pair_directory }}/{{ _sso_manifest.database.file }}"
     _sso_proved_secret: "{{ _sso_secret.path }}"
-  when: _sso_faults | length == 0
+  when: _sso_drill_faults | length == 0
 
 - name: Record the result for the dump
   ansible.builtin.set_fact:
     _sso_dump_test:
-      faults: "{{ _sso_faults or ([_sso_proof.refused] if not _sso_drill_proof else []) }}"
+      faults: "{{ _sso_drill_faults or ([_sso_proof.refused] if not _sso_drill_proof else []) }}"
       database: "{{ _sso_manifest.database | combine({'path': _sso_pair_directory ~ '/' ~ _sso_manifest.database.file, 'made_at': _sso_manifest.made_at}) }}"
       secret: "{{ _sso_secret }}"
       proved: "{{ _sso_drill_proof }}"

@@ -37,14 +37,14 @@
 
     - name: Record why it was refused
       ansible.builtin.set_fact:
-        _sso_faults: >-
+        _sso_drill_faults: >-
           {{ _sso_choice.source | holdfast.sso.snapshot_faults('sso_snapshot', __sso_download if _sso_choice.host else __sso_snapshot_fetch,
              _sso_proof | default({}), _sso_choice) }}
 
     - name: Record the result for the snapshot
       ansible.builtin.set_fact:
         _sso_snapshot_test:
-          faults: "{{ _sso_faults }}"
+          faults: "{{ _sso_drill_faults }}"
           source: "{{ _sso_file.path }}"
           read_on: "{{ _sso_choice.host or none }}"
           database: "{{ (_sso_proof.manifest.database if _sso_drill_proof else {}) | combine(_sso_file) }}"

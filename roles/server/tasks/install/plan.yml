@@ -28,7 +28,8 @@
     _sso_is_predicting: "{{ _sso_decided.is_predicting }}"
     _sso_reason_to_keep: >-
       {{ '_server.standby.reason_to_keep' | holdfast.sso._decide(
-           name=inventory_hostname, state=__sso_state, is_listed=sso_may_become_master | bool, topology=sso_topology, is_restoring=_sso_restore is defined) }}
+           name=inventory_hostname, state=__sso_state, is_listed=sso_may_become_master | bool, topology=sso_topology,
+           is_restoring=_sso_is_restoring is defined) }}
   vars:
     _sso_decided: >-
       {{ __sso_state | holdfast.sso.install_plan(

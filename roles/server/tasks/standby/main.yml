@@ -6,13 +6,17 @@
   vars:
     _sso_may_become_master: true
     _sso_home: "{{ _sso_current }}"
-    _sso_os: "{{ _sso_platform.os }}"
-    _sso_plan:
-      changed: true
-      files: "{{ _sso_all_files | selectattr('dest', 'in', [_sso_sealing_dropin, _sso_unit]) }}"
   block:
     - name: Read the state of this host
       ansible.builtin.import_tasks: state/read.yml
+
+    - name: Plan only the files that a standby needs
+      ansible.builtin.set_fact:
+        _sso_os: "{{ _sso_platform.os }}"
+        _sso_places_problem: ""
+        _sso_plan:
+          changed: true
+          files: "{{ _sso_all_files | selectattr('dest', 'in', [_sso_sealing_dropin, _sso_unit]) }}"
 
     - name: Prepare the places for snapshots
       when: _sso_own_places | length > 0
