@@ -63,11 +63,8 @@
 - name: Restart the server
   block:
     - name: Restart ssod
-      ansible.builtin.systemd_service:
-        name: ssod.service
+      holdfast.sso._start_ssod:
         state: restarted
-        enabled: true
-        daemon_reload: true
       delegate_to: "{{ _sso_restarting }}"
       run_once: true
 

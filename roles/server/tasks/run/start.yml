@@ -1,7 +1,4 @@
 ---
 - name: Start ssod, now and at boot
-  ansible.builtin.systemd_service:
-    name: ssod.service
+  holdfast.sso._start_ssod:
     state: started
-    enabled: true
-    daemon_reload: true

@@ -14,8 +14,5 @@
       when: not _sso_installation.is_current
 
     - name: Restart ssod, and start it at boot
-      ansible.builtin.systemd_service:
-        name: ssod.service
+      holdfast.sso._start_ssod:
         state: restarted
-        enabled: true
-        daemon_reload: true

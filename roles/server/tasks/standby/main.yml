@@ -64,11 +64,8 @@
       when: _sso_relies_on_master and 'active' not in __sso_before_restart.everywhere.servers | map(attribute='mastership')
 
     - name: Restart ssod
-      ansible.builtin.systemd_service:
-        name: ssod.service
+      holdfast.sso._start_ssod:
         state: restarted
-        enabled: true
-        daemon_reload: true
 
     - name: Wait until ssod reaches the SSO database
       holdfast.sso.server_info:
