@@ -23,6 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
 
@@ -89,5 +90,11 @@ class ActionModule(DeliveryAction):
         for warning in variable_typo_warnings(task_vars, VARIABLES):
             self._display.warning(warning)
         host, texts = self.read_host(), self.render_templates(options["deliveries"] or ())
-        request = Request(options["deliveries"], texts, self._make_config(host, task_vars), is_list=True, metrics_directory=options["metrics_directory"])
+        config = self._make_config(host, task_vars)
+        # In check mode, the servers do not have their new addresses yet.
+        if not self._task.check_mode and (changes := compare_server_lists(old=parse_servers(host.read(CONFIG_FILE)), new=parse_servers(config))):
+            proof = self._execute_module("holdfast.sso._address_proof", {"changes": changes}, task_vars=task_vars)
+            if proof.get("failed") or proof["problems"]:
+                return refusal(proof.get("problems") or [proof["msg"]], REFUSED)
+        request = Request(options["deliveries"], texts, config, is_list=True, metrics_directory=options["metrics_directory"])
         return self.deliver(lambda _host: request, host, task_vars)

@@ -24,7 +24,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, kept_names
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
 
@@ -41,6 +41,8 @@ class ActionModule(ControlNodeAction):
         "request": {"type": "str"},
         "host": {"type": "str"},
         "names": {"type": "list", "elements": "str"},
+        "optional_names": {"type": "list", "elements": "str", "default": []},
+        "names_in_use": {"type": "list", "elements": "str", "default": []},
         "for_ssod": {"type": "bool", "default": False},
         "for_client": {"type": "bool", "default": False},
         "renew_days": {"type": "int"},
@@ -76,14 +78,12 @@ class ActionModule(ControlNodeAction):
         """
         now, request, directory = utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
-        spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"], for_ssod=options["for_ssod"])
-        if options["for_client"]:
-            spec = ca.client_host_spec(options["host"], options["days"])
         host_files = ownership.parse_host_files(options["found"])
         before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
-        if not request and not ca.is_host_public_key(before["server.key"].content):
-            return {"complete": False}
         current = next(iter(load_certificates(before["server.pem"].content)), None)
+        spec, dropped_names = _describe_certificate(options, current)
+        if not request and not ca.is_host_public_key(before["server.key"].content):
+            return {"complete": False, "dropped_names": dropped_names}
         is_due = ca.certificate_needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
         is_due, old_keys = is_due and not keeps_certificate, []
@@ -97,7 +97,7 @@ class ActionModule(ControlNodeAction):
         install = _files_to_install(before, {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]})
         is_complete = not (is_due or install)
         if not is_complete and not request:
-            return {"complete": False}
+            return {"complete": False, "dropped_names": dropped_names}
         warnings = [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem), *old_keys) if each]
         return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": warnings} if warnings else {})}
 
@@ -116,6 +116,18 @@ class ActionModule(ControlNodeAction):
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
+
+
+def _describe_certificate(options: t.Mapping[str, t.Any], current: t.Any) -> tuple[ca.CertificateSpec, list[str]]:
+    """The certificate that the host should have, and the addresses of the `current` one that it lacks."""
+    if options["for_client"]:
+        return ca.client_host_spec(options["host"], options["days"]), []
+    required = ca.subject_alternative_names(options["names"])
+    # The first name of a list keeps its case.
+    optional, in_use = (ca.subject_alternative_names([options["names"][0], *options[each]]) for each in ("optional_names", "names_in_use"))
+    present = kept_names.read_present_names(current, load_certificates(options["trusted"].encode()), required[0])
+    names = kept_names.choose_names(present=present, required=required, optional=optional, in_use=in_use)
+    return ca.CertificateSpec(options["host"], names, options["days"], for_ssod=options["for_ssod"]), kept_names.list_dropped_addresses(present, names)
 
 
 def _issued_directory(stem: str) -> pathlib.Path:

@@ -175,7 +175,7 @@ def _refuse_if_ca_moved(files: ControlNodeFiles, path: str, environment: str) ->
     if content.startswith(CA_MOVED_NOTE):
         folder = os.path.dirname(os.fsdecode(content.splitlines()[0][len(CA_MOVED_NOTE) :]))
         raise ControlNodeFileError(
-            f"refused, and nothing was changed: the files of environment {environment} were moved to {folder}. Next: set sso_control_dir to that"
+            f"refused: the files of environment {environment} were moved to {folder}. Next: set sso_control_dir to that"
             f" folder. If these hosts are another environment, give it another name in sso_environment. If the old one is gone, delete {path}"
         )
 

@@ -16,7 +16,7 @@ from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import KEEP_RANGES, place_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     FileReader,
     misspelled_name_errors,
@@ -153,7 +153,7 @@ class ActionModule(ControlNodeAction):
             *self._refused,
             *options["other_errors"],
         ]
-        return refusal(errors, NOTHING_CHANGED) if errors else {"warnings": list(self._similar)}
+        return refusal(errors) if errors else {"warnings": list(self._similar)}
 
     def _check_variables(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
         self._similar.update(dict.fromkeys(variable_typo_warnings(variables, self._known)))

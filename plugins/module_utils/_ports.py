@@ -17,8 +17,15 @@ PROBE_SECONDS = 3.5  # Linux repeats a lost SYN after 1 s and after 3 s
 MAX_PARALLEL_PROBES = 128
 # Python's socket module lacks IP_RECVERR and IPV6_RECVERR.
 RECEIVE_ERRORS = {socket.AF_INET: (socket.IPPROTO_IP, 11), socket.AF_INET6: (socket.IPPROTO_IPV6, 25)}
+NO_ADDRESS = "this name has no address there"
 REJECTED = "a firewall rejects it"
 REASONS: dict[int | None, str] = {errno.EACCES: REJECTED, errno.EPERM: REJECTED, errno.EHOSTUNREACH: f"{REJECTED}, or no host has this address"}
+
+
+def split_address(address: str | None) -> tuple[str, int]:
+    """The host and the port. The host is empty if the address is not HOST:PORT."""
+    host, _colon, port = (address or "").rpartition(":")
+    return (host.strip("[]"), int(port)) if port.isdecimal() else ("", 0)
 
 
 def probe_ports(probes: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
@@ -32,7 +39,7 @@ def probe_port(host: str, port: int, protocol: str) -> str:
     try:
         addresses = socket.getaddrinfo(host, port, type=socket.SOCK_DGRAM if protocol == "udp" else socket.SOCK_STREAM)
     except (OSError, UnicodeError):
-        return "this name has no address there"
+        return NO_ADDRESS
     reasons = []
     for family, kind, _protocol, _name, address in addresses:
         try:

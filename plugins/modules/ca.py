@@ -59,6 +59,18 @@ options:
     description: Names and addresses for the certificate, with or without C(DNS:) and C(IP:). The first one is the host's own name.
     type: list
     elements: str
+  optional_names:
+    description: More names for the certificate. A certificate is not replaced only because it lacks them.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.5.0
+  names_in_use:
+    description: Names that the certificate keeps, if it has them.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.5.0
   for_ssod:
     description: Whether the certificate is for C(ssod). Only such a certificate counts as that of an SSO server.
     type: bool
@@ -104,6 +116,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+dropped_names:
+  description: The host names and IP addresses that the host's certificate would lose.
+  returned: with O(act=issue), without a request, if RV(complete) is false
+  type: list
+  elements: str
+  version_added: 0.5.0
 certificate:
   description: With O(act=make), the path of the new CA. With O(act=issue), the certificate that the host has or gets, as PEM.
   returned: when a CA was made, and for O(act=issue) if RV(complete) is true or O(request) is given

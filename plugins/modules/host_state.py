@@ -104,7 +104,7 @@ EXAMPLES = r"""
 RETURN = r"""
 host:
   description:
-    - The host's C(platform), C(closed_ports), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
+    - The host's C(platform), C(closed_ports), C(addresses), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
       C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(database), C(restore_note) and C(cluster_members).
   returned: success
   type: dict
@@ -117,6 +117,7 @@ server:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils import _environment_state, _host_state
+from ansible_collections.holdfast.sso.plugins.module_utils._addresses import read_configured_addresses
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import corosync
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import probe_ports
@@ -166,6 +167,7 @@ def main() -> None:
             *_environment_state.find_server_parts(ledger, database),
             *(_environment_state.find_postgresql_parts(shell, clusters) if params["is_database_host"] else []),
         ],
+        "addresses": read_configured_addresses(),
         "ledger": ledger,
         "database": database,
         "restore_note": _environment_state.read_restore_note(),

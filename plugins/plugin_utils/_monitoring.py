@@ -8,9 +8,11 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
@@ -45,6 +47,19 @@ def list_targets(*, servers: t.Sequence[str], hostvars: HostVars, environment: s
         return str(host["sso_address"] if "sso_address" in host else host_port(host.get("ansible_host", name), int(host.get("sso_port", 7443))))
 
     return [{"targets": [address(name)], "labels": {"environment": environment, "server": name}} for name in sorted(servers)]
+
+
+def list_address_changes(*, present: str, servers: t.Sequence[str], hostvars: HostVars) -> list[dict[str, t.Any]]:
+    """For the module _address_proof. `present` is an earlier result of `list_targets`, as JSON."""
+
+    def by_server(targets: t.Iterable[t.Mapping[str, t.Any]]) -> dict[str, str]:
+        return {each["labels"]["server"]: each["targets"][0] for each in targets}
+
+    try:
+        old = by_server(json.loads(present))
+    except (ValueError, LookupError, TypeError):  # the role replaces a missing or damaged file
+        return []
+    return compare_server_lists(old=old, new=by_server(list_targets(servers=servers, hostvars=hostvars, environment="")))
 
 
 def list_webhooks(*, listeners: t.Sequence[str], hostvars: HostVars, tls: str) -> list[dict[str, t.Any]]:

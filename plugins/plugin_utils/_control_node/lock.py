@@ -25,7 +25,7 @@ import typing as t
 from ansible import constants as C
 from ansible import context
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 HOLDER = pathlib.Path(__file__).with_name("lock_holder.py")
 LOCK_FILE = ".lock"
@@ -57,7 +57,7 @@ def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
         "next: run this again when that run has ended, or stop it. The lock ends with it, so do not delete the file."
         " status.yml and promote_master.yml work meanwhile",
     ]
-    return refusal(reasons, NOTHING_CHANGED)
+    return refusal(reasons)
 
 
 def _describe_run(runner: str) -> str:

@@ -136,7 +136,7 @@ def _missing_file_errors(node: ControlNodePki) -> list[str]:
 
 
 def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
-    refusals = ["refused, and nothing was changed: a host belongs to an environment whose files this control node does not have"]
+    refusals = ["refused: a host belongs to an environment whose files this control node does not have"]
     for digest, authority in {certificate_fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
         names, paths = (sorted({each[part] for each in foreign if certificate_fingerprint(each[2]) == digest}) for part in (0, 1))
         environment = _environment_name_of_ca(authority) or "unknown"
@@ -168,7 +168,7 @@ def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str,
 
 def _unreachable_host_errors(node: ControlNodePki, unreachable: t.Sequence[HostTrust]) -> list[str]:
     return [
-        f"refused, and nothing was changed: this control node has no CA for environment {node.environment}, and a host that does not answer may have one",
+        f"refused: this control node has no CA for environment {node.environment}, and a host that does not answer may have one",
         *(f"{host.name}: {host.unreachable_reason}" for host in unreachable),
         *_missing_file_errors(node),
         "next: if the environment exists, bring its folder or set sso_control_dir (docs/operations/control-node.md). If it is new, bring the host up, or say so"
@@ -177,7 +177,7 @@ def _unreachable_host_errors(node: ControlNodePki, unreachable: t.Sequence[HostT
 
 
 def _unusable_file_errors(node: ControlNodePki) -> list[str]:
-    refusals = [f"refused, and nothing was changed: this control node cannot use all files of environment {node.environment}", *node.unusable]
+    refusals = [f"refused: this control node cannot use all files of environment {node.environment}", *node.unusable]
     if node.missing:
         refusals.append("next: bring what is missing from your copy. docs/operations/control-node.md says what to do if it is lost")
     return refusals

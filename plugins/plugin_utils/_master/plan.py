@@ -165,7 +165,7 @@ def _present_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[st
         yield f"the master has moved from {run.asked} to {master} during this run: run this again"
     elif run.purpose != "site" and master in run.silent:
         yield (
-            f"{master} is the master and does not answer ({run.silent[master].strip() or 'no reason is known'}), so nothing was changed: bring it"
+            f"{master} is the master and does not answer ({run.silent[master].strip() or 'no reason is known'}): bring it"
             " back, or make another server the master (promote_master.yml -e sso_new_master=HOST), then run this again"
         )
     # If the master is part of the run and does not answer, the other hosts continue, and the end of site.yml names the master.

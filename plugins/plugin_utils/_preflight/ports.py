@@ -11,9 +11,16 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._ports import NO_ADDRESS, split_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups
 
 COROSYNC_PORT, QUORUM_DEVICE_PORT = 5405, 5403
+ADDRESS_VARIABLES = {
+    "ssod": "sso_address",
+    "PostgreSQL": "sso_database_host, or in a database cluster sso_database_member_address",
+    "Corosync": "sso_cluster_link_address",
+    "the quorum device": "sso_cluster_link_address",
+}
 
 # Returns a variable of a host as text. It is empty if the host lacks the variable, and None if its value needs facts that were not read.
 Variable = t.Callable[[str, str], "str | None"]
@@ -60,18 +67,17 @@ class Source:
 
 
 def plan_probes(source: Source) -> list[Probe]:
-    probes = [*_server_probes(source), *_database_probes(source), *_cluster_probes(source)]
-    return [each for each in probes if each["target"] != source.name and each["host"] and 0 < each["port"] < 2**16]
+    probes = [each for each in (*_server_probes(source), *_database_probes(source), *_cluster_probes(source)) if _is_needed(source, each)]
+    return [each for each in probes if each["host"] and 0 < each["port"] < 2**16]
+
+
+def _is_needed(source: Source, probe: Probe) -> bool:
+    """A server uses sso_database_host even for a database on its own host."""
+    return probe["target"] != source.name or (probe["service"] == "PostgreSQL" and source.topology != "database_cluster")
 
 
 def _probe(target: str, host: str | None, port: int, service: str, *, protocol: str = "tcp", is_required: bool = True) -> Probe:
     return {"target": target, "host": (host or "").strip("[]"), "port": port, "protocol": protocol, "service": service, "is_required": is_required}
-
-
-def _split_address(address: str | None) -> tuple[str, int]:
-    """Another check refuses an address that is not HOST:PORT."""
-    host, _colon, port = (address or "").rpartition(":")
-    return (host.strip("[]"), int(port)) if port.isdecimal() else ("", 0)
 
 
 def _server_probes(source: Source) -> t.Iterator[Probe]:
@@ -79,10 +85,10 @@ def _server_probes(source: Source) -> t.Iterator[Probe]:
     servers, masters = source.members("sso_servers"), source.members("sso_master", "sso_standbys", "sso_cluster")
     is_server = source.name in servers
     # If a play sets sso_address, the inventory does not know the addresses of the other hosts.
-    if is_server and _split_address(source.server_address(source.name)) != _split_address(source.address):
+    if is_server and split_address(source.server_address(source.name)) != split_address(source.address):
         return
     for target in servers if source.name in masters + source.members("sso_monitoring") else masters if is_server else ():
-        yield _probe(target, *_split_address(source.server_address(target)), "ssod", is_required=is_server and target in masters)
+        yield _probe(target, *split_address(source.server_address(target)), "ssod", is_required=is_server and target in masters)
 
 
 def _database_probes(source: Source) -> t.Iterator[Probe]:
@@ -96,7 +102,7 @@ def _database_probes(source: Source) -> t.Iterator[Probe]:
     elif source.name in databases:
         yield from (_probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL") for each in databases)
     elif source.name in source.members("sso_servers"):
-        yield from (_probe(each, source.host_of(each), source.database_port, "PostgreSQL", is_required=False) for each in databases)
+        yield from (_probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL", is_required=False) for each in databases)
 
 
 def _cluster_probes(source: Source) -> t.Iterator[Probe]:
@@ -129,4 +135,8 @@ def closed_ports(checks: t.Mapping[str, t.Mapping[str, t.Any]], reachable: t.Seq
 
 def _describe_port(closed: t.Mapping[str, t.Any], has_firewalld: bool) -> str:
     hint = f". {closed['target']} runs firewalld: name the zone of the other hosts in sso_firewalld_zone" if has_firewalld else ""
-    return f"port {closed['port']}/{closed['protocol']} of {closed['target']} ({closed['host']}): {closed['reason']}. Open it for {closed['service']}{hint}"
+    problem = f"port {closed['port']}/{closed['protocol']} of {closed['target']} ({closed['host']}): {closed['reason']}"
+    other_address = f"If ansible_host is only for ssh, set {ADDRESS_VARIABLES[closed['service']]}"
+    if closed["reason"] == NO_ADDRESS:
+        return f"{problem}. {other_address}"
+    return f"{problem}. Open it for {closed['service']}{hint}. {other_address}"

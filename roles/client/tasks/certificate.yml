@@ -1,13 +1,14 @@
 ---
 # ssoctl reads the certificate for each connection, so no reload is needed.
-- name: Make the directory of the certificate
+- name: Make the directories of ssoctl and of the certificate
   ansible.builtin.file:
-    path: "{{ _sso_client_tls }}"
+    path: "{{ item }}"
     state: directory
     owner: root
     group: root
     mode: "0755"
-  when: _sso_client_tls not in _sso_client_files
+  loop: [/opt/ssod, "{{ _sso_client_tls | dirname }}", "{{ _sso_client_tls }}"]
+  when: _sso_client_tls not in _sso_client_files or _sso_client_config not in _sso_client_files
 
 - name: Give this host a certificate that is only for clients
   ansible.builtin.include_role:

@@ -23,6 +23,6 @@
 
 - name: Refuse a host or a delivery that cannot work
   holdfast.sso.refuse:
-    heading: refused, and nothing was changed on this host
+    heading: refused, and the deliveries of this host stay as they are
     reasons: "{{ _sso_client_checked.errors }}"
   when: _sso_client_checked.errors is truthy

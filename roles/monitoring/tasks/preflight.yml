@@ -46,3 +46,20 @@
            missing_user='' if sso_monitoring_install | bool or __sso_monitoring_user.rc == 0 else _sso_monitoring_user,
            unknown_addresses=_sso_monitoring_unknown) }}
   vars: *unknown
+
+- name: Keep the addresses that work
+  when: __sso_monitoring_before.stat.exists and not ansible_check_mode  # in check mode, the servers do not have their new addresses yet
+  block:
+    - name: Read the list of servers
+      ansible.builtin.slurp:
+        src: "{{ sso_monitoring_directory }}/servers.json"
+      register: __sso_monitoring_list
+      failed_when: false  # an interrupted run may not have written it
+
+    - name: Refuse a new address of a server that this host does not reach
+      holdfast.sso._address_proof:
+        changes: >-
+          {{ '_monitoring.list_address_changes' | holdfast.sso._decide(
+               present=__sso_monitoring_list.content | default('') | b64decode, servers=groups['sso_servers'], hostvars=hostvars) }}
+      register: __sso_monitoring_proof
+      failed_when: __sso_monitoring_proof is failed or __sso_monitoring_proof.problems is truthy

@@ -32,10 +32,28 @@
       register: __sso_request
       changed_when: false
 
+    # Only PostgreSQL's certificate is compared with an address that other hosts have in their ssod.toml.
+    - name: Check who still uses the names that the certificate would lose
+      holdfast.sso._names_in_use:
+        names: "{{ __sso_signed.dropped_names }}"
+        owns_certificate: "{{ _sso_name_user == inventory_hostname }}"
+        may_be_down: true
+      delegate_to: "{{ _sso_name_user }}"
+      loop: "{{ ([inventory_hostname] + _sso_other_users) | unique if __sso_signed.dropped_names | default([]) else [] }}"
+      loop_control:
+        loop_var: _sso_name_user
+        break_when: __sso_signed.dropped_names is subset(__sso_names_in_use.names | default(__sso_signed.dropped_names))
+      vars:
+        _sso_other_users: "{{ groups['sso_servers'] | default([]) if _sso_certificate_service == 'postgresql' else [] }}"
+      register: __sso_names_in_use
+
     - name: Issue the certificate
       ansible.builtin.import_tasks: issue.yml
       vars:
         _sso_signing_request: "{{ __sso_request.csr }}"
+        _sso_names_in_use: >-
+          {{ '_pki.kept_names.collect_names_in_use' | holdfast.sso._decide(
+               dropped=__sso_signed.dropped_names | default([]), results=__sso_names_in_use.results | default([])) }}
 
     - name: Install the certificate and the CA
       ansible.builtin.copy:

@@ -16,6 +16,8 @@
     request: "{{ _sso_signing_request }}"
     host: "{{ inventory_hostname }}"
     names: "{{ _sso_certificate_names }}"
+    optional_names: ["{{ ansible_host | default(inventory_hostname) }}"]  # each administrator may have another one
+    names_in_use: "{{ _sso_names_in_use | default([]) }}"
     for_ssod: "{{ _sso_certificate_service == 'ssod' }}"
     for_client: "{{ _sso_certificate_service == 'client' }}"
     days: "{{ sso_certificate_days | default(0, true) | int or omit }}"

@@ -48,8 +48,7 @@ _sso_certificate_floating: >-
      if inventory_hostname in groups['sso_cluster'] | default([]) else [] }}
 # The first name is the server's name. Other servers and PostgreSQL identify it by that.
 _sso_certificate_names: >-
-  {{ ['DNS:' ~ inventory_hostname, ansible_host | default(inventory_hostname), _sso_certificate_address] + _sso_certificate_floating
-     + sso_certificate_names | holdfast.sso.as_list }}
+  {{ ['DNS:' ~ inventory_hostname, _sso_certificate_address] + _sso_certificate_floating + sso_certificate_names | holdfast.sso.as_list }}
 
 # The service whose renewed certificate a host installs by itself (files/renewal.py). The role that includes pki may set this, with the command
 # that reloads the service, and with `flag` for PostgreSQL. The event listener has no name here, because it needs a restart.

@@ -4,11 +4,14 @@
   vars:
     _sso_pair_backup: "{{ groups['sso_servers'] | map('extract', hostvars, ['__sso_backup', 'backup']) | select('defined') | first }}"
     _sso_pair_secret: "{{ _sso_secret_backups | selectattr('sha256', 'equalto', _sso_pair_backup.sha256) | first }}"
-    _sso_secret_protection: "{{ _sso_pair_secret.protection }}"
     _sso_proved_engine: "{{ sso_database_engine }}"
     _sso_proved_dump: "{{ _sso_dumped.__sso_dump.directory }}/{{ _sso_dump_name }}"
     _sso_proved_secret: "{{ _sso_pair_secret.path }}"
   block:
+    - name: Record what opens the backup
+      ansible.builtin.set_fact:
+        _sso_secret_protection: "{{ _sso_pair_secret.protection }}"
+
     - name: Refuse a backup that cannot be opened for a test
       holdfast.sso.refuse:
         reasons: "{{ _sso_opener.error }}. Without it, the role cannot test that the backup opens this dump: provide it, and run this again"

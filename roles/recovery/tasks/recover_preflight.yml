@@ -13,7 +13,7 @@
     tasks_from: check/platform
   vars:
     _sso_tests_ports: true
-    _sso_heading: the recovery was refused, and nothing was changed
+    _sso_refusal_heading: the recovery was refused, and nothing was changed
 
 # The mark records to which dump the data on a host belongs, so that an interrupted recovery can continue.
 - name: Check whether this host already has an environment

@@ -27,7 +27,7 @@
       vars:
         _sso_tests_ports: true
         _sso_running_servers: "{{ _sso_servers_of_addition }}"
-        _sso_heading: the addition was refused, and nothing was changed
+        _sso_refusal_heading: the addition was refused, and nothing was changed
 
     # Later plays have only the new server, so no other server could test its port.
     - name: Open the firewall of the new server

@@ -32,6 +32,8 @@
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   ansible.builtin.import_tasks: check/inventory.yml
   vars:
+    # A restore and a rebuild run site.yml as one of their later steps.
+    _sso_refusal_heading: "{{ 'refused' if _sso_leaves_clients_out | default(false) else 'refused, and nothing was changed' }}"
     _sso_found_host: "{{ __sso_info.host }}"
     _sso_is_server: "{{ 'sso_servers' in group_names }}"
     _sso_asked_others: "{{ __sso_others.results | default([]) }}"

@@ -87,6 +87,10 @@ _sso_database_host: >-
      or (sso_database_address | split('/') | first if sso_topology == 'database_cluster' and sso_database_address | default('', true)
          else hostvars[groups['sso_database'][0]].ansible_host | default(groups['sso_database'][0]) if groups['sso_database'] | default([])
          else '') }}
+_sso_wanted_addresses:
+  address: "{{ sso_address | string }}"
+  listen: "{{ sso_listen | string }}"
+  database: "{{ _sso_database_host | holdfast.sso.host_port(sso_database_port | int) if sso_database_engine == 'postgresql' else '' }}"
 _sso_tls_query: "sslmode=verify-full&sslrootcert={{ _sso_etc }}/tls/ca.pem&sslcert={{ _sso_etc }}/tls/server.pem&sslkey={{ _sso_etc }}/tls/server.key"
 _sso_database_urls:
   sqlite: "sqlite:///{{ _sso_state }}/sso.db"
@@ -135,6 +139,7 @@ _sso_is_scratch: false         # the role recovery installs a temporary ssod
 _sso_restores_database: false  # restore_database.yml has not filled the database yet
 _sso_awaits_restore: false     # recover.yml enrols the servers later, when it has restored the master secret
 _sso_starts_unchecked: false   # recover.yml adopts the rights later
+_sso_refusal_heading: refused  # only a playbook knows whether nothing was changed before a check
 _sso_is_added: "{{ sso_new_server | default('', true) != '' }}"
 _sso_possible_signers: "{{ groups['sso_servers'] | holdfast.sso.possible_signers(hostvars) }}"
 

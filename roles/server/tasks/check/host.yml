@@ -4,6 +4,9 @@
   ansible.builtin.set_fact:
     _sso_os: "{{ _sso_found_host.platform.os }}"
     _sso_is_listed: "{{ sso_may_become_master | bool }}"
+    _sso_addresses:
+      present: "{{ _sso_found_host.addresses | default({}) }}"
+      wanted: "{{ _sso_wanted_addresses if _sso_is_server else {} }}"
     _sso_checked: >-
       {{ '_server.checks.check_host' | holdfast.sso._decide(
            found=_sso_found_host, name=inventory_hostname, group_names=group_names, signs_of_set_up=_sso_signs_of_set_up,

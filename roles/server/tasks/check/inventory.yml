@@ -2,10 +2,28 @@
 - name: Check the distribution of each host, and the variables of each server
   ansible.builtin.import_tasks: check/host.yml
 
+- name: Test each new address from the hosts that would use it
+  holdfast.sso._address_proof:
+    may_be_down: true
+    changes: "{{ _sso_source_host.changes }}"
+  delegate_to: "{{ _sso_source_host.host }}"
+  loop: >-
+    {{ '_preflight.addresses.plan_proofs' | holdfast.sso._decide(
+         hosts=ansible_play_hosts, groups=groups, hostvars=hostvars, is_restoring=_sso_restores_database) }}
+  loop_control:
+    loop_var: _sso_source_host
+    label: "{{ _sso_source_host.host }}"
+    break_when: __sso_address_proofs.problems | default([]) is truthy
+  run_once: true
+  timeout: 120
+  register: __sso_address_proofs
+
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   holdfast.sso.refuse:
-    heading: refused, and nothing was changed
-    reasons: "{{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors }}"
+    heading: "{{ _sso_refusal_heading }}"
+    reasons: >-
+      {{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors
+         + '_preflight.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) }}
     warnings: >-
       {{ _sso_host_problems.warnings + '_preflight.new_environment.new_environment_warnings' | holdfast.sso._decide(
            groups=groups, parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}

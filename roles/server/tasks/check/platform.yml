@@ -17,7 +17,7 @@
 
 - name: Refuse a distribution that cannot work, and closed ports
   holdfast.sso.refuse:
-    heading: "{{ _sso_heading | default('refused, and nothing was changed') }}"
+    heading: "{{ _sso_refusal_heading }}"
     reasons: "{{ _sso_host_problems.errors }}"
     warnings: "{{ _sso_host_problems.warnings }}"
   vars:

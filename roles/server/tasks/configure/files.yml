@@ -13,7 +13,7 @@
     owner: "{{ item.owner }}"
     group: "{{ item.group }}"
     mode: "{{ item.mode }}"
-    validate: "{{ _sso_home ~ '/bin/ssoctl check %s' if item.src == 'ssod.toml.j2' else omit }}"
+    validate: "{{ _sso_home ~ '/bin/python -I -m ssod.daemon.config_trial %s ' ~ _sso_config ~ ' ' ~ _sso_user if item.src == 'ssod.toml.j2' else omit }}"
   loop: "{{ _sso_plan.files }}"
   loop_control:
     label: "{{ item.dest }}"

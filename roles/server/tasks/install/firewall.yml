@@ -13,5 +13,5 @@
     _sso_tests_ports: true
     _sso_running_servers: "{{ _sso_servers_of_addition | default(ansible_play_hosts) }}"
     _sso_firewalls_are_open: true
-    _sso_heading: refused before ssod depends on these ports
+    _sso_refusal_heading: refused before ssod depends on these ports
   when: not ansible_check_mode
