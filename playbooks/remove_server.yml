@@ -75,10 +75,22 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/removed
+      when: sso_rotate | bool  # the rotation may fail, and has its own report
 
 - name: Rotate the master secret, because the removed server had it
   ansible.builtin.import_playbook: rotate_secret.yml
   when: sso_rotate | bool
+
+- name: Report a removal without a rotation
+  hosts: sso_servers
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: Report
+      ansible.builtin.include_role:
+        name: holdfast.sso.server
+        tasks_from: membership/removed
+      when: not sso_rotate | bool
 
 - name: Name the clients that this run has not updated
   ansible.builtin.import_playbook: guard/clients.yml

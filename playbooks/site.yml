@@ -138,7 +138,7 @@
       run_once: true  # every task of this role runs only once
       when: &some_server_is_configured false in ansible_play_hosts | map('extract', hostvars, '_sso_is_predicting')
 
-    - name: Show the state of the servers
+    - name: Read the state of the servers
       ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: status
@@ -174,39 +174,33 @@
         'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy
         or '/etc/systemd/system/holdfast-deliver.service' in __sso_info.host.files | default({})
 
-    - name: Show the deliveries of all hosts
-      ansible.builtin.include_role:
-        name: holdfast.sso.client
-        tasks_from: report
-      when: __sso_client_probe is defined
-
-- name: Report what you must know, and the hosts that were left out
+- name: Collect what you must know, and the hosts that were left out
   hosts: *environment
   become: true
   strategy: linear
   gather_facts: false
   vars: *fast
   tasks:
-    - name: Report what you must know
+    - name: Collect what you must know
       ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: summary
         public: false
 
-    - name: Report the hosts that were left out
+    - name: Record the hosts that were left out
       ansible.builtin.import_role:
         name: holdfast.sso.server
         tasks_from: state/report_unreachable
 
-    - name: Name the clients that --limit has kept from a new server
-      holdfast.sso._report:
-        msg: "{{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=_sso_left_out, check_mode=ansible_check_mode) }}"
+    - name: Record the clients that --limit has kept from a new server
+      ansible.builtin.set_fact:
+        _sso_old_clients_note: >-
+          {{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=_sso_left_out, check_mode=ansible_check_mode)
+             if ansible_limit is defined and _sso_left_out and _sso_has_new_server else '' }}
       vars:
         _sso_left_out: "{{ groups['sso_clients'] | default([]) | reject('in', query('ansible.builtin.inventory_hostnames', ansible_limit)) }}"
+        _sso_has_new_server: "{{ true in ansible_play_hosts | map('extract', hostvars, '_sso_is_unconfigured') | select('defined') }}"
       run_once: true
-      when:
-        - ansible_limit is defined and _sso_left_out is truthy
-        - true in ansible_play_hosts | map('extract', hostvars, '_sso_is_unconfigured') | select('defined')
 
 - name: Check that every member of the cluster could take over
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
@@ -221,5 +215,7 @@
         tasks_from: failover
       when: not ansible_check_mode and _sso_is_restoring is not defined  # an unfit member must not stop a restore
 
-- name: With sso_strict, fail if something needs attention
-  ansible.builtin.import_playbook: guard/strict.yml
+- name: Report, and with sso_strict, fail if something needs attention
+  ansible.builtin.import_playbook: guard/report.yml
+  vars:
+    _sso_reports_site: true

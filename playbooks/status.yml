@@ -5,7 +5,7 @@
   vars:
     _sso_playbook: status
 
-- name: Show the state of the servers
+- name: Read the state of the servers
   hosts: sso_servers
   become: true
   strategy: linear
@@ -15,23 +15,23 @@
     ansible_ssh_timeout: 3
     ansible_timeout: 3
   tasks:
-    - name: Show the state of the servers
+    - name: Read the state of the servers
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: status
       run_once: true  # with hundreds of servers, even skipped tasks take time
 
-- name: Show the state of the deliveries
+- name: Read the state of the deliveries
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
   become: true
   strategy: linear
   gather_facts: false
   vars: *fast
   tasks:
-    - name: Show the state of the deliveries
+    - name: Read the state of the deliveries
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: status
 
-- name: With sso_strict, fail if something needs attention
-  ansible.builtin.import_playbook: guard/strict.yml
+- name: Report, and with sso_strict, fail if something needs attention
+  ansible.builtin.import_playbook: guard/report.yml

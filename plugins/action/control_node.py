@@ -23,7 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 try:
     from cryptography import x509
@@ -68,12 +68,12 @@ class ActionModule(ControlNodeAction):
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         name_errors = certificate_name_errors(options["hosts"]) if options["make_ca"] else []
         if name_errors:
-            return refusal(name_errors, NOTHING_CHANGED)
+            return refusal(name_errors)
         verdict = self._check_ownership(options, files) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
         if verdict.refusals:
             return refusal([*verdict.refusals[1:], *_unmounted_hints(options["pki_dir"])], verdict.refusals[0])
         if errors := lasting_errors(_files_to_write(options), files.has_password):
-            return refusal(errors, NOTHING_CHANGED)
+            return refusal(errors)
         locked = {} if self._task.check_mode else lock_environment(options["control_dir"], options["pki_dir"])
         if locked.get("failed"):
             return locked

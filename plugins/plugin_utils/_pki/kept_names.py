@@ -12,19 +12,19 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, is_issued_by
 
-if t.TYPE_CHECKING:
+try:
     from cryptography import x509
+except ImportError:  # ControlNodeAction reports the missing package
+    x509 = None  # type: ignore[assignment]
 
-    Names = t.Sequence[x509.GeneralName]
+Names = t.Sequence["x509.GeneralName"]
 
 
 def read_present_names(certificate: x509.Certificate | None, authorities: t.Sequence[x509.Certificate], own_name: x509.GeneralName) -> Names:
     """Empty unless one of our CAs has issued the certificate for this host. Otherwise, a host could have any name signed."""
-    from cryptography.x509 import SubjectAlternativeName
-
     if certificate is None or not any(is_issued_by(certificate, each) for each in authorities):
         return []
-    names = list(find_x509_extension(certificate, SubjectAlternativeName) or ())
+    names = list(find_x509_extension(certificate, x509.SubjectAlternativeName) or ())
     return names if names[:1] == [own_name] else []
 
 
@@ -38,9 +38,7 @@ def choose_names(*, present: Names, required: Names, optional: Names, in_use: Na
 
 def list_dropped_addresses(present: Names, chosen: Names) -> list[str]:
     """The host names and IP addresses that the certificate would lose."""
-    from cryptography.x509 import DNSName, IPAddress
-
-    return [str(name.value) for name in present if name not in chosen and isinstance(name, DNSName | IPAddress)]
+    return [str(name.value) for name in present if name not in chosen and isinstance(name, x509.DNSName | x509.IPAddress)]
 
 
 def collect_names_in_use(*, dropped: t.Sequence[str], results: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:

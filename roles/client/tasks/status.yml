@@ -5,6 +5,3 @@
   timeout: 60  # ssh may still have a connection to a host that has lost its power
   ignore_errors: true  # the report names such a host
   register: __sso_client_deliveries
-
-- name: Show the deliveries of all hosts
-  ansible.builtin.import_tasks: report.yml

@@ -15,10 +15,9 @@
   failed_when: false  # the next task reports it
   register: __sso_cluster_status
 
-- name: Show the state of the servers
-  holdfast.sso._report:
-    msg: "{{ _sso_table }}"
+- name: Record the state of the servers for the report
+  ansible.builtin.set_fact:
+    _sso_servers_table: "{{ lookup('ansible.builtin.template', 'status.txt.j2') }}"
   vars:
     _sso_obstacles: "{{ '_cluster.survey.choose_obstacles' | holdfast.sso._decide(results=__sso_cluster_status.results) }}"
-    _sso_table: "{{ lookup('ansible.builtin.template', 'status.txt.j2') }}"
   run_once: true

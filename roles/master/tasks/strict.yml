@@ -7,7 +7,7 @@
   become: true
   timeout: 30
   ignore_errors: true  # the time limit above would otherwise fail the host
-  failed_when: false  # the next task reports it, and only servers have an ssod
+  failed_when: false  # tasks/report.yml reports it, and only servers have an ssod
   register: __sso_health
 
 - name: Ask the master for the progress of a rotation
@@ -15,7 +15,7 @@
     rotation: true
     caller: "{{ sso_operator }}"
   become: true
-  failed_when: false  # the next task reports it
+  failed_when: false  # tasks/report.yml reports it
   register: __sso_rotation_health
   when: __sso_health.server.mastership | default('') == 'active'
 
@@ -24,9 +24,3 @@
   become: true
   register: __sso_cluster_health
   when: "'sso_cluster' in group_names and __sso_health.server is defined"
-
-- name: Fail if something needs attention
-  holdfast.sso.refuse:
-    heading: the environment needs attention, and sso_strict is set
-    reasons: "{{ '_attention.find_concerns' | holdfast.sso._decide(groups=groups, remaining=ansible_play_hosts, hostvars=hostvars) }}"
-  run_once: true

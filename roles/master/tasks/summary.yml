@@ -17,13 +17,9 @@
       - {name: Prometheus, group: sso_monitoring, directory: "{{ _sso_monitoring_directory }}/tls"}
   register: __sso_host_summary
 
-- name: Show what you must know
-  holdfast.sso._report:
-    msg: "{{ _sso_table }}"
-  vars:
-    _sso_hosts: "{{ ['sso_servers', 'sso_database', 'sso_monitoring'] | select('in', groups) | map('extract', groups) | flatten | unique }}"
-    _sso_monitors: "{{ groups['sso_monitoring'] | default([]) }}"
-    _sso_table: >-
+- name: Record the summary for the report
+  ansible.builtin.set_fact:
+    _sso_site_summary: >-
       {{ dict(_sso_hosts | zip(_sso_hosts | map('extract', hostvars, '__sso_host_summary') | map('default', {}))) | holdfast.sso.site_summary(
            environment=sso_environment | string, backup_dir=_sso_backup_dir, passphrase_file=_sso_backup_passphrase_file,
            pki_dir=sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path,
@@ -33,4 +29,7 @@
            own_prometheus=_sso_monitors | zip(_sso_monitors | map('extract', hostvars, 'sso_monitoring_install') | map('default', true) | map('bool'))
                           | rejectattr('1') | map('first') | list,
            external_database=sso_database_engine | default('') == 'external', check_mode=ansible_check_mode) }}
+  vars:
+    _sso_hosts: "{{ ['sso_servers', 'sso_database', 'sso_monitoring'] | select('in', groups) | map('extract', groups) | flatten | unique }}"
+    _sso_monitors: "{{ groups['sso_monitoring'] | default([]) }}"
   run_once: true

@@ -52,10 +52,10 @@
         __sso_password_values: {}  # noqa: var-naming  it replaces a registered result
         ansible_failed_result: {}  # noqa: var-naming
 
-- name: Show the result
-  holdfast.sso._report:
-    msg: "{{ __sso_password_step.summary }}"
-
 - name: Wait until the deliveries have the new value
   ansible.builtin.include_tasks: confirm_deliveries.yml
   when: _sso_password_hosts is truthy and not ansible_check_mode and not _sso_password_discards
+
+- name: Show the result
+  holdfast.sso._report:
+    msg: "{{ __sso_password_step.summary }}"

@@ -81,11 +81,8 @@
   changed_when: false
   diff: false
 
-- name: Report
+- name: Report, and fail if the environment could not be recovered
   holdfast.sso._report:
     msg: "{{ lookup('ansible.builtin.template', 'drill.txt.j2') }}"
-
-- name: Fail if the environment could not be recovered
-  holdfast.sso.refuse:
     heading: "RED: this environment could not be recovered from {{ _sso_drilled_files }} ({{ _sso_drill_report }}.txt)"
-    reasons: "{{ _sso_report.faults }}"
+    errors: "{{ _sso_report.faults }}"

@@ -62,7 +62,7 @@
     name: holdfast.sso.master
     tasks_from: distribute
 
-- name: Show the state of the servers
+- name: Read the state of the servers
   ansible.builtin.include_role:
     name: holdfast.sso.master
     tasks_from: status
@@ -100,6 +100,7 @@
     - name: Report
       holdfast.sso._report:
         msg:
+          - "{{ _sso_servers_table }}"
           - "environment {{ _sso_proved.environment_id }} is recovered, as {{ sso_environment }}, in {{ _sso_recovery_report.seconds }} s"
           - "  servers: {{ ansible_play_hosts_all | sort | join(', ') }}; removed: {{ _sso_recovered.taken.removed_servers | join(', ') }}"
           - "  {{ _sso_proved.opened }} of {{ _sso_proved['values'] }} values were opened before; epoch {{ _sso_recovered.taken.epoch }}"

@@ -181,7 +181,7 @@ def test_condition_of_an_import_may_be_a_fact_of_the_playbooks_own_host(node: Co
 
 
 def test_condition_of_an_import_does_not_turn_the_strict_check_on(node: ControlNode) -> None:
-    node.write("own.yml", [{"import_playbook": f"{PROJECT}/playbooks/guard/strict.yml", "when": "inventory_hostname != groups.sso_servers[0]"}])
+    node.write("own.yml", [{"import_playbook": f"{PROJECT}/playbooks/guard/report.yml", "when": "inventory_hostname != groups.sso_servers[0]"}])
     code, printed = node.run("own.yml -i env")
     assert (code, node.has_connected) == (0, False), printed
 
@@ -207,7 +207,7 @@ def test_strict_site_names_a_dead_client_and_the_hosts_that_it_has_not_seen(node
 @pytest.mark.parametrize(("task", "expected_code"), [("ansible.builtin.fail", 2), ("ansible.builtin.ping", 4)])
 def test_last_play_keeps_the_exit_code_of_an_earlier_failure(node: ControlNode, task: str, expected_code: int) -> None:
     earlier = {"hosts": "sso_servers", "gather_facts": False, "tasks": [{task: {}, "when": "inventory_hostname == 's1'"}]}
-    node.write("own.yml", [earlier, {"import_playbook": f"{PROJECT}/playbooks/guard/strict.yml"}])
+    node.write("own.yml", [earlier, {"import_playbook": f"{PROJECT}/playbooks/guard/report.yml"}])
     assert node.run("own.yml -i env")[0] == expected_code
 
 

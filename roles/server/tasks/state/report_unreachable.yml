@@ -1,7 +1,6 @@
 ---
 # Ansible ends with exit code 4 if a host did not answer, and with 2 if a host failed. So a run that left out a host has not succeeded.
-- name: Name the hosts that were left out
-  holdfast.sso._report:
-    msg: "{{ lookup('ansible.builtin.template', 'unreachable.txt.j2') }}"
+- name: Record the hosts that were left out
+  ansible.builtin.set_fact:
+    _sso_left_out_table: "{{ lookup('ansible.builtin.template', 'unreachable.txt.j2') if _sso_left_out else '' }}"
   run_once: true
-  when: _sso_left_out | length > 0

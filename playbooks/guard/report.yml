@@ -1,0 +1,16 @@
+---
+# The last play of site.yml and status.yml. It connects to hosts only with sso_strict.
+- name: Report
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', 'sso_quorum_device', 'sso_monitoring', 'sso_clients') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars:
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+    ansible_ssh_timeout: 3
+    ansible_timeout: 3
+  tasks:
+    - name: Report, and with sso_strict, fail if something needs attention
+      ansible.builtin.include_role:
+        name: holdfast.sso.master
+        tasks_from: report
