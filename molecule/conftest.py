@@ -22,6 +22,9 @@ from support.probes import Probes, running_probes
 from support.report import REPORTS, Report
 from support.scenario import Scenario
 
+# How the names of the variables begin that say how a host is reached. The last ones exist on a team's hosts.
+REACHING = ("ansible_", "testhosts_host", "sso_address", "sso_database_host", "sso_cluster_link_address", "sso_database_member_address")
+
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -81,7 +84,7 @@ def write_inventory(env: Environment) -> Callable[..., Path]:
     """A function that writes an inventory with only the hosts of these groups."""
 
     def write(name: str, variables: dict[str, Any], **groups: list[str]) -> Path:
-        hosts = {host: {key: value for key, value in env.variables[host].items() if key.startswith("ansible_")} for each in groups.values() for host in each}
+        hosts = {host: {key: value for key, value in env.variables[host].items() if key.startswith(REACHING)} for each in groups.values() for host in each}
         children = {group: {"hosts": dict.fromkeys(members)} for group, members in groups.items()}
         path = env.state / f"{name}.yml"
         path.write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")

@@ -3,6 +3,7 @@
   hosts: localhost
   connection: local
   gather_facts: false
+  tags: always  # a scenario may choose tags for all its playbooks
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     _scenario: "{{ lookup('ansible.builtin.file', lookup('ansible.builtin.env', 'MOLECULE_FILE')) | from_yaml }}"
