@@ -354,6 +354,8 @@ class Environment:
                 own["testhosts_redfish"] = bmc.fence_parameters(self.directory, str(network_[1]), host.name)
             hosts.append(access.InventoryHost(host.name, host.groups, own))
         if self.names or self.team:
+            # Ansible shares ssh connections by the name in ansible_host, and another environment may have a host of the same name.
+            variables["ansible_control_path_dir"] = str(self.directory)
             suffix = ALIAS_SUFFIX if self.team else ""
             access.write_names(self.directory, {host.name + suffix: host.address for host in self.hosts})
         return access.write_inventory(self.directory, variables, hosts)
