@@ -34,4 +34,8 @@ build_ignore:
   - requirements
   - ruff.toml
   - scripts
-  - tests
+  # Of the tests, only tests/sanity/ignore-*.txt is published. `ansible-test sanity` needs these files.
+  - tests/*.py
+  - tests/hosts
+  - tests/project
+  - tests/unit

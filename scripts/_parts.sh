@@ -42,11 +42,48 @@ _pytest() {
   python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
 }
 
+# _conda_python VERSION: install a Python from conda-forge, and print it as `interpreters` does.
+_conda_python() {
+  local prefix=$PROJECT/.cache/python-$1
+  [ -x "$prefix/bin/python" ] || step "install Python $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "python=$1" || return
+  echo "$1 $prefix/bin/python"
+}
+
+# Only ansible-core 2.22 and later hide secrets in the output, and the other parts use the oldest Ansible.
+_masking() {
+  local python
+  python=$(interpreters 3.13)
+  [ -n "$python" ] || command -v micromamba >/dev/null || die "ansible-core 2.22 needs Python 3.13: install that, or micromamba"
+  [ -n "$python" ] || python=$(_conda_python 3.13)
+  use "$python"
+  python -c 'import ansible.module_utils.secrets'
+  need_ssod
+  _pytest masking-collection tests/unit/plugins/test_hidden_values.py \
+    tests/unit/plugins/modules/test_{application_config,credential_mapping,import_variables,master_secret_backup,master_secret_restore}.py
+}
+
+# Use the newest releases instead of the locked ones, to learn of a break before users do.
+_unpinned() {
+  local python
+  python=$(_conda_python 3.14)
+  sed -E '/^-r /d; s/^(ansible|ansible-core|ansible-lint|molecule|cryptography)==.*/\1/' requirements/*.in daemon/requirements.in >"$RUN/unpinned.in"
+  uv venv -q --seed --python "${python#* }" "$RUN/unpinned"
+  # Without the override, the package `ansible` would hold back a new ansible-core for some weeks.
+  echo ansible-core >"$RUN/overrides.in"
+  uv pip install --python "$RUN/unpinned" --upgrade --overrides "$RUN/overrides.in" -r "$RUN/unpinned.in"
+  uv pip install -q --python "$RUN/unpinned" --no-deps -e daemon
+  PATH=$RUN/unpinned/bin:$PATH
+  (_pytest unpinned-daemon tests/core)
+  _pytest unpinned-collection -m "not slow"
+  (cd collections/ansible_collections/holdfast/sso && ansible-lint --offline --profile production -q)
+  _molecule default
+}
+
 # _python VERSION: run the daemon's quick tests with a Python that Debian does not have.
 _python() {
-  local prefix=$PROJECT/.cache/python-$1
-  [ -x "$prefix/bin/python" ] || step "install Python $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "python=$1"
-  use "$1 $prefix/bin/python"
+  local python
+  python=$(_conda_python "$1")
+  use "$python"
   need_ssod
   _pytest "python$1-daemon" -m "not slow"
 }
@@ -116,23 +153,20 @@ _lint() {
   antsibull-changelog lint
 }
 
-# The first Python runs all checks. The others check that every module compiles and can be imported.
+# Check the tarball of the last commit, as Automation Hub does, with the oldest and the newest Ansible.
 _sanity() {
-  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python only=()
-  rm -rf "$work"
-  mkdir -p "${work%/*}" "$cache"
-  git clone -q "$PROJECT" "$work"
-  # Check only what is published. Other parts check the daemon, which is an ordinary Python package, and the tests.
-  rm -rf "$work"/{daemon,molecule,tests/conftest.py,tests/hosts,tests/project,tests/unit}
-  git -C "$work" -c user.name=test -c user.email=test@example.com commit -q -a -m "keep only what is published"
+  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python
+  rm -rf "$RUN/sanity"
+  mkdir -p "$work" "$cache"
+  git clone . "$RUN/sanity/source" && ansible-galaxy collection build "$RUN/sanity/source" --output-path "$RUN/sanity"
+  tar -xf "$RUN"/sanity/*.tar.gz -C "$work"
   # ansible-test downloads pip from the web unless its cache has get_pip.py. Our get_pip.py installs pip from the package index.
   for name in 24_2 25_2; do
     [ -e "$cache/get_pip_$name.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_$name.py"
   done
   for python in "${PYTHONS[@]}"; do
     use "$python"
-    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}" "${only[@]}")
-    only=(--test compile --test import)
+    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}")
   done
 }
 

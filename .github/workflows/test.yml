@@ -38,7 +38,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [slow-daemon, slow-collection, package, model, pythons, databases, rclone]
+        part: [slow-daemon, slow-collection, package, model, pythons, databases, rclone, unpinned]
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}

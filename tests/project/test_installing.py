@@ -22,6 +22,7 @@ INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
 PUBLISHED = (
     *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
     *("extensions", "meta", "playbooks", "plugins", "roles", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
+    "tests/sanity/ignore-*.txt",
     ":(exclude)changelogs/fragments/.keep",
 )
 # Files that our tools leave in a clone.

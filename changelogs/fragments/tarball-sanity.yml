@@ -1,0 +1,3 @@
+---
+bugfixes:
+  - The built collection passes ``ansible-test sanity``.
