@@ -18,6 +18,10 @@ from support.hosts import HostError
 from support.waiting import WaitTimeout, wait_for
 
 SPECS: dict[str, list[dict[str, Any]]] = {
+    "promotion": [
+        {"name": "m1", "release": "trixie", "groups": ["sso_servers", "sso_master"]},
+        {"name": "s1", "release": "trixie", "layers": ["postgresql"], "groups": ["sso_servers", "sso_database"]},
+    ],
     "embedded": [{"name": "sso1", "release": "trixie", "layers": ["client"], "groups": ["sso_servers"]}],
     "standby": [
         {"name": "db1", "release": "trixie", "layers": ["postgresql"], "groups": ["sso_database"]},
@@ -32,6 +36,7 @@ SPECS: dict[str, list[dict[str, Any]]] = {
     ],
 }
 SAMPLE = "config get sftp-receive orders-in --reveal"
+CHANGE_PASSWORD = "openssl rand -hex 12 | ssoctl config put sftp-receive orders-in --ask password"
 UNIT = (
     "systemd-run --quiet --wait --pipe --unit orders --property LoadCredential=password:/run/ssod/credentials.sock"
     """ sh -c 'cat "$CREDENTIALS_DIRECTORY/password"'"""
@@ -96,6 +101,27 @@ def provision(environment: Environment, *arguments: str) -> None:
         environment.run_playbook(PROJECT / "samples" / "store_port_configuration.yml")
 
 
+def promotion(environment: Environment) -> None:
+    provision(environment)
+    print_title("Read the port configuration with its password")
+    before = ssoctl(environment, "s1", SAMPLE)
+    with Step("The master m1 loses power"):
+        environment.power("off", "m1")
+        wait_for(lambda: environment.server("s1")["state"] == "detached", "s1 notices")
+    print_title("Without a master, s1 still reads, but refuses a new password")
+    ssoctl(environment, "s1", SAMPLE)
+    run(environment, "s1", CHANGE_PASSWORD, succeeds=False)
+    with Step("Restore the master secret on s1, and promote it, with playbooks/promote_master.yml"):
+        environment.run_playbook("promote_master", "-e", "sso_new_master=s1")
+    print_title("The new master reads the old password, and stores a new one")
+    if ssoctl(environment, "s1", SAMPLE) != before:
+        raise HostError("s1 reads another value after the promotion")
+    run(environment, "s1", CHANGE_PASSWORD)
+    if ssoctl(environment, "s1", SAMPLE) == before:
+        raise HostError("s1 still reads the old password")
+    ssoctl(environment, "s1", "status")
+
+
 def embedded(environment: Environment) -> None:
     provision(environment)
     print_title("Read the port configuration with its password")
@@ -142,7 +168,7 @@ def set_client_up(environment: Environment) -> None:
 def change_delivered_password(environment: Environment) -> None:
     with Step("A new password reaches nginx on the client, although m1 is still off"):
         before = environment.ssh("web1", ASK_NGINX)
-        run(environment, "s1", "openssl rand -hex 12 | ssoctl config put sftp-receive orders-in --ask password")
+        run(environment, "s1", CHANGE_PASSWORD)
         wait_for(lambda: environment.ssh("web1", ASK_NGINX) != before, "nginx has the new password")
     run(environment, "web1", ASK_NGINX)
     ssoctl(environment, "web1", "deliver status --wait 30")
@@ -193,10 +219,11 @@ def main() -> None:
     started = time.monotonic()
     with Step(f"Boot the test hosts {', '.join(host['name'] for host in spec)}"):
         boot(name, spec, redfish=kind == "cluster")
-    inventories = PROJECT / "inventories" / kind / "groups.yml", PROJECT / "tests" / "hosts" / "inventory" / "hosts.yml"
+    example = "standby" if kind == "promotion" else kind
+    inventories = PROJECT / "inventories" / example / "groups.yml", PROJECT / "tests" / "hosts" / "inventory" / "hosts.yml"
     environment = Environment(name, *inventories, log_tasks=True)
     environment.install_tools()
-    {"embedded": embedded, "standby": standby, "cluster": cluster}[kind](environment)
+    {"promotion": promotion, "embedded": embedded, "standby": standby, "cluster": cluster}[kind](environment)
     print_title("Duration of each step")
     for text, seconds in DURATIONS:
         print(f"    {seconds:6.1f} s  {text}")
@@ -214,4 +241,4 @@ if __name__ == "__main__":
     except (HostError, WaitTimeout) as error:
         sys.exit(f"error: {error}")
     except KeyboardInterrupt:
-        sys.exit("interrupted: run the demo again to continue, or remove its hosts with `scripts/demo remove`")
+        sys.exit("interrupted: run the demo again, or remove its hosts with `scripts/demo remove`")
