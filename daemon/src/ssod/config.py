@@ -180,7 +180,7 @@ def _find_config_errors(config: Config) -> list[str]:
     problems = []
     try:
         url = urlsplit(config.database.url)
-        _ = url.port  # this also checks the port
+        _unused = url.port  # this also checks the port
     except ValueError:  # do not show Python's message: it can quote a part of the password
         return ["database.url: it is not a URL; write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH"]
     if url.scheme == "postgresql+psycopg":
@@ -247,7 +247,7 @@ def _webhook_config_errors(events: EventsConfig) -> list[str]:
     if webhook is not None:
         try:
             url = urlsplit(webhook)
-            _ = url.port  # this also checks the port
+            _unused = url.port  # this also checks the port
         except ValueError:
             url = urlsplit("")
         if url.scheme not in {"https", "http"} or not url.hostname or not re.fullmatch("[!-~]+", webhook):

@@ -120,7 +120,7 @@ class PolicyCache:
         while True:
             withdrawals = rights.withdrawals
             try:
-                policy, _ = await self._copy.read((), lambda copy: AccessRepository(copy).read_policy())
+                policy, _unused = await self._copy.read((), lambda copy: AccessRepository(copy).read_policy())
             except (NotInCopy, Unavailable):
                 self.forget_copied()
                 return False

@@ -140,8 +140,8 @@ def _accept_waiting_callers(listener: socket.socket) -> list[socket.socket]:
     """Empty the queue of a listener. Leave out callers that have given up: their requests may be outdated by now."""
     waiting = []
     with contextlib.suppress(OSError):  # the queue is empty, or this process has no more file descriptors
-        for _ in range(LISTEN_BACKLOG):
-            connection, _ = listener.accept()
+        for _unused in range(LISTEN_BACKLOG):
+            connection, _unused = listener.accept()
             if has_peer_closed(connection):
                 connection.close()
             else:

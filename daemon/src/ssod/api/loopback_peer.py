@@ -46,7 +46,7 @@ def find_connection_uids(table: bytes, local: tuple[str, int], remote: tuple[str
     uids = []
     for local_address, remote_address in zip(_proc_tcp_addresses(*local), _proc_tcp_addresses(*remote), strict=True):
         # Search the text as a whole and not line by line, because a busy host has tens of thousands of lines.
-        _, _, rest = table.partition(f" {local_address} {remote_address} {PROC_TCP_ESTABLISHED} ".encode())
+        _unused, _unused, rest = table.partition(f" {local_address} {remote_address} {PROC_TCP_ESTABLISHED} ".encode())
         uid, inode = rest.split(maxsplit=6)[3:6:2] if rest else ("0", "0")
         # A closed socket can still be listed, with uid 0 and inode 0. It does not belong to root.
         if int(inode) != 0:

@@ -41,7 +41,7 @@ def route(method: str, path: str, summary: str, action: str, **options: Unpack[R
         answer = hints.pop("return")
         if get_origin(answer) in {Union, UnionType}:
             answer = get_args(answer)[0]
-        _, *body = hints.values()
+        _unused, *body = hints.values()
         spec: dict[str, Any] = {"answer": None if answer is NoneType else answer, "body": body[0] if body else None, **options}
         cancel, read_only = spec.pop("cancel_on_disconnect", False), spec.pop("read_only", False)
         unbound = _with_decoded_body(handler, body[0]) if body else handler

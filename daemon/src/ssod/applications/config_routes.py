@@ -123,7 +123,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
             generate=body.generate,
             dates=parse_field_dates(body.expires),
         )
-        version, changes, _, others, *_ = await self._writer.put(
+        version, changes, _unused, others, *_rest = await self._writer.put(
             request.call, application, name, values or {}, options, dry_run=request.query_flag("dry_run")
         )
         field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)

@@ -151,7 +151,7 @@ class ConfigWriter(ServiceBase):
             }
         except Rejected:
             return None
-        is_same = {field: each.decode() for (field, _), each in plaintexts.items()} == values
+        is_same = {field: each.decode() for (field, _unused), each in plaintexts.items()} == values
         return None if is_same else (cached, plaintexts)
 
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:

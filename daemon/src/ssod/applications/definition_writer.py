@@ -30,7 +30,8 @@ def changed_properties(before: Application | None, after: Application) -> list[s
 
 def _read_newest(connection: SigningConnection, names: Collection[str]) -> dict[str, NewestVersions]:
     return {
-        name: each for (name, _), each in read_newest_versions(connection, "application", zip(names, names, strict=True)).items()
+        name: each
+        for (name, _unused), each in read_newest_versions(connection, "application", zip(names, names, strict=True)).items()
     }
 
 

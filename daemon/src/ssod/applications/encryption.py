@@ -91,7 +91,7 @@ class EncryptionService(ServiceBase):
         """Call `write` with the keyring that may encrypt now. If a rotation changes the current secret before the value is stored,
         call `write` again with the new keyring. Raises StaleMasterSecret if this server does not get the new keyring in time.
         """
-        for _ in range(MAX_STALE_KEY_ATTEMPTS - 1):
+        for _unused in range(MAX_STALE_KEY_ATTEMPTS - 1):
             with suppress(StaleMasterSecret):
                 return await write(await self.keyring_for_encryption())
             await self._fetcher.refresh()

@@ -163,7 +163,7 @@ def add_lost_rights(application: Application, decisions: Decisions) -> Applicati
     prefix = f"{row_right(RowId('application', (application.name,)))}/"
     for right, rank in sorted(decisions.list_lost_rights().items()):
         if right.startswith(prefix) and rank >= decisions.generation and not application.rejected:
-            kind, _, item = right.removeprefix(prefix).partition("/")
+            kind, _unused, item = right.removeprefix(prefix).partition("/")
             if kind == "enabled":
                 application = application._replace(enabled=True)
             elif kind == "flags" and item in PERMISSIVE_FLAGS:

@@ -165,7 +165,7 @@ class AuditLog:
 
     async def _run_writable_check(self) -> None:
         checking = asyncio.ensure_future(self._thread.call(self._file.check_writable))
-        for _ in range(CHECKS_PER_WRITE_TIMEOUT + 1):  # several short waits, for the reason in `_check_write_timeout`
+        for _unused in range(CHECKS_PER_WRITE_TIMEOUT + 1):  # several short waits, for the reason in `_check_write_timeout`
             await asyncio.wait({checking}, timeout=self._timeout / CHECKS_PER_WRITE_TIMEOUT)
         if not checking.done():
             self._set_problem(self._timeout_problem)

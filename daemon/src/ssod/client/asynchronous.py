@@ -119,12 +119,12 @@ def _encode_request(request: Request[T]) -> bytes:
 
 async def _read_response(reader: asyncio.StreamReader) -> Response:
     head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")
-    version, status, _ = (head[0] + "  ").split(" ", 2)
+    version, status, _unused = (head[0] + "  ").split(" ", 2)
     if version != "HTTP/1.1":
         raise ValueError
     headers = {}
     for line in head[1:-2]:
-        name, _, value = line.partition(":")
+        name, _unused, value = line.partition(":")
         headers[name.strip().lower()] = value.strip()
     return Response(int(status), headers, await reader.readexactly(int(headers.get("content-length", "0"))))
 

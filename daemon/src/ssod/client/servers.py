@@ -182,12 +182,12 @@ class Failover:
                 return outcome
             errors.append((address or ("", 0), outcome))
         detail = "; ".join(f"{host}:{port}: {error}" for (host, port), error in errors)
-        raise Unreachable(detail, perhaps_done=any(error.perhaps_done for _, error in errors))
+        raise Unreachable(detail, perhaps_done=any(error.perhaps_done for _unused, error in errors))
 
 
 def _outdated_response(path: str) -> Response:
     """In the form of a server's refusal, which every caller can report."""
-    _, _, _, application, _, name = path.split("/")
+    _unused, _unused, _unused, application, _unused, name = path.split("/")
     document = {
         "type": f"urn:holdfast:problem:{Outdated.name}",
         "title": "the servers have only an older value",

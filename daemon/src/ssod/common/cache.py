@@ -228,7 +228,7 @@ class Cache(Generic[V]):
 
 
 def _change_affects_key(change: Change, key: Key) -> bool:
-    application, names, _ = key
+    application, names, _unused = key
     return (application in ("", change.application) or not change.application) and (not change.name or change.name in names)
 
 

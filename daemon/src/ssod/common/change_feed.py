@@ -109,7 +109,7 @@ class ChangeFeed:
 
     def changes_since(self, cursor: str) -> ChangesSince:
         """The changes since this cursor."""
-        session, _, number = cursor.rpartition("-")
+        session, _unused, number = cursor.rpartition("-")
         missed = self._number - int(number) if number.isascii() and number.isdigit() and len(number) < 20 else -1
         if not self.is_connected or session != self._session or not 0 <= missed <= len(self._history):
             return ChangesSince(self.cursor, [], lost=True)

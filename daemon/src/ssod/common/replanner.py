@@ -26,7 +26,7 @@ class Replanner:
         with suppress(VersionConflict):
             return await attempt()
         async with self._lock:  # otherwise, the waiting requests of this server would keep overtaking each other
-            for _ in range(MAX_ATTEMPTS):
+            for _unused in range(MAX_ATTEMPTS):
                 with suppress(VersionConflict):
                     return await attempt()
             return await attempt()

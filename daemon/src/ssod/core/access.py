@@ -114,7 +114,7 @@ def has_control_character(name: str) -> bool:
 
 
 def check_principal(principal: str) -> str:
-    kind, _, name = principal.partition(":")
+    kind, _unused, name = principal.partition(":")
     if has_control_character(principal):
         raise InvalidValue(f"{principal!r} has a control character", next_step=r"write \\ for a backslash")
     if kind not in {"group", "user", "certificate"} or not name or name != name.strip() or not name.isprintable():

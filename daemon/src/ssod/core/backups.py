@@ -30,7 +30,7 @@ def describe_lost_backup_file(state: str | None) -> str:
 
 def own_backup_path(place: str, own_names: Collection[str]) -> str | None:
     """The file on this host that `place` names. A place is any text, but Holdfast begins it with HOST:PATH."""
-    host, _, path = place.partition("; ")[0].partition(":")
+    host, _unused, path = place.partition("; ")[0].partition(":")
     return path if host in own_names and path.startswith("/") and "\0" not in path else None
 
 

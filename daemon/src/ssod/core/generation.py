@@ -42,7 +42,7 @@ def generate_value(field: str, rule: GenerationRule, random: RandomBytesSource) 
     classes = _parse_classes(field, rule.characters)
     characters = _draw_characters("".join(classes), random)
     while True:
-        password = "".join(next(characters) for _ in range(rule.length))
+        password = "".join(next(characters) for _unused in range(rule.length))
         if all(not set(each).isdisjoint(password) for each in classes):
             return password
 

@@ -35,12 +35,14 @@ def find_periods(beginnings: Sequence[ChangeRecord], time: int = END_OF_TIME) ->
     takeovers = [(0, 0, 0)]
     for each in beginnings:
         restored = each.restored
-        owner = each.version if restored is None else next(who for _, version, who in reversed(takeovers) if version <= restored)
+        owner = (
+            each.version if restored is None else next(who for _unused, version, who in reversed(takeovers) if version <= restored)
+        )
         if owner != takeovers[-1][2]:
             takeovers.append((each.at, each.version, owner))
-    wanted = next(who for at, _, who in reversed(takeovers) if at <= time)
-    ends = [*(at - 1 for at, _, _ in takeovers[1:]), END_OF_TIME]
-    return Periods(tuple((at, end) for (at, _, who), end in zip(takeovers, ends, strict=True) if who == wanted))
+    wanted = next(who for at, _unused, who in reversed(takeovers) if at <= time)
+    ends = [*(at - 1 for at, _unused, _unused in takeovers[1:]), END_OF_TIME]
+    return Periods(tuple((at, end) for (at, _unused, who), end in zip(takeovers, ends, strict=True) if who == wanted))
 
 
 def select_own_versions(records: Sequence[ChangeRecord], periods: Periods) -> set[int]:

@@ -63,7 +63,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
 class CensusTaker:
     def __init__(self) -> None:
-        self._known, self._lacking, self._definitions, self._versions = ([0] * CENSUS_GROUPS for _ in range(4))
+        self._known, self._lacking, self._definitions, self._versions = ([0] * CENSUS_GROUPS for _unused in range(4))
         self._missing = dict.fromkeys(_NOUNS, 0)
         self._checksum = 0
 

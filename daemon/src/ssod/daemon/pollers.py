@@ -93,7 +93,7 @@ class DatabasePoller:
             if len(self._reads) < MAX_CONCURRENT_DB_POLLS:
                 self._reads[asyncio.create_task(self._ha.node_sync.sync())] = time.monotonic()
             timeout = DB_READ_TIMEOUT_RECONNECTING if lost else DB_READ_TIMEOUT
-            done, _ = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            done, _unused = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
             ended = {read: self._reads.pop(read) for read in done}
             answered = [started for read, started in ended.items() if read.result() is not None]
             if answered:

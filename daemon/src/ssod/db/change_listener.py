@@ -158,7 +158,7 @@ class PostgresChangeListener:
             raise ChangesMissed(str(error).strip().partition("\n")[0]) from None
         self._awaits_answer = True
 
-    def on_local_commit(self, _: TransactionChanges) -> list[Change]:
+    def on_local_commit(self, _unused: TransactionChanges) -> list[Change]:
         return []
 
     def close(self) -> None:

@@ -84,7 +84,7 @@ def announce_changes(connection: Connection, *changes: Change) -> None:
     if connection.dialect.name == "postgresql":
         connection.exec_driver_sql(NOTIFY_SQL, (prepare_notifications(connection, changes),))
         return
-    announced, _ = _note_changes(connection, changes)
+    announced, _unused = _note_changes(connection, changes)
     before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
     after = (before + 1) % SQLITE_CHANGE_COUNTER_MODULUS
     connection.exec_driver_sql(f"PRAGMA user_version = {after}")

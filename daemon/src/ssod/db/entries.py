@@ -81,7 +81,7 @@ def entries_from_rows(kind: EntryKind, rows: Iterable[Sequence[Any]]) -> dict[En
     which has a valid signature.
     """
     entries: dict[EntryKey, StoredEntry] = {}
-    for field, envelope, *columns, _ in rows:
+    for field, envelope, *columns, _unused in rows:
         key = columns[0], columns[1]
         if key not in entries:
             entries[key] = StoredEntry(dict(zip(ENTRY_TABLES[kind].column_names, columns, strict=True)), {})
@@ -108,7 +108,7 @@ def open_entry(
         return OpenedEntry({}, None, True)
     if signer.keyring is None or len(plaintexts) < len(entry.envelopes):
         return OpenedEntry(plaintexts, None, cause is not None)
-    values = {field: each.decode() for (field, _), each in plaintexts.items()}
+    values = {field: each.decode() for (field, _unused), each in plaintexts.items()}
     notes = parse_notes(row.get("notes"))
     content = VersionContent(
         type=application.type,

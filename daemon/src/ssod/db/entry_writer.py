@@ -152,7 +152,7 @@ def refuse_to_hide_newer(signer: RowSigner, row: RowId, options: WriteOptions, l
 def _recall(connection: SigningConnection, kind: EntryKind, basis: WriteBasis) -> dict[EntryKey, RowState]:
     """The newer states that the database has lost. While the environment is locked, nobody waits for the copy's disk in vain."""
     signer = connection.signer
-    if not signer.may_have_newer({application for application, _ in basis.newest}):
+    if not signer.may_have_newer({application for application, _unused in basis.newest}):
         return {}
     stored = {RowId(kind, key): basis.entries[key].row if key in basis.entries else None for key in basis.newest}
     return {(row.key[0], row.key[1]): each for row, each in signer.recall(connection, ENTRY_TABLES[kind], stored).items()}
@@ -258,7 +258,9 @@ def _require_fit(kind: EntryKind, writes: Sequence[EntryWrite], applications: Ma
         elif problem := mapping_problem(application.type, {one.name for one in application.fields}, each.name, each.envelopes):
             problems.append((application.name, f"{each.name}: {problem}"))
     if problems:
-        raise InvalidValue("application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _, text in problems])
+        raise InvalidValue(
+            "application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _unused, text in problems]
+        )
 
 
 def _require_expected_versions(
@@ -336,7 +338,7 @@ def delete_entries(
             numbers[key[1]] = number = max(newer.record.version, *basis.newest[key])
             history.add_record(application.name, kind, EntryChange(name=key[1], action="delete"), number, number)
             history.rows.announce(Change(kind, *key))
-    for (_, name), stored in basis.entries.items():
+    for (_unused, name), stored in basis.entries.items():
         if versions[name] in (None, stored.version):
             content = open_entry(connection.signer, kind, application, stored).archived
             change = EntryChange(name=name, action="delete", current=stored.version, content=content)
@@ -360,7 +362,7 @@ def delete_fields(
     """Each entry that has one of these fields gets a new version. Its signature stays valid without these values."""
     table = ENTRY_TABLES[kind].table
     history, basis = _begin(connection, kind, application, names, author)
-    for (_, name), stored in basis.entries.items():
+    for (_unused, name), stored in basis.entries.items():
         if removed := sorted(stored.envelopes.keys() & set(fields)):
             content = open_entry(connection.signer, kind, application, stored).archived
             change = EntryChange(

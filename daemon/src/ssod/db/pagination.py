@@ -45,7 +45,7 @@ def read_rows_after_key(
 
 def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key]) -> Iterator[Any]:
     """The rows whose primary keys begin with these two parts."""
-    first, second, *_ = table.primary_key.columns
+    first, second, *_unused = table.primary_key.columns
     if wanted := list(keys):
         yield from connection.execute(where_any_pair(connection, select(table), first, second, wanted))
 
@@ -61,7 +61,7 @@ def attach_field_values(
     statement = (
         select(values).where(row_key >= tuple_(*rows[0][0]), row_key <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
     )
-    numbers = {key: number for number, (key, _) in enumerate(rows)}
+    numbers = {key: number for number, (key, _unused) in enumerate(rows)}
     yielded = 0
     with connection.execute(statement, execution_options={"yield_per": VALUE_ROWS_PER_FETCH}) as result:
         for key, group in groupby(result, lambda value: tuple(getattr(value, name) for name in names)):

@@ -29,7 +29,7 @@ def read_attributes(descriptor: int) -> Attributes:
 def read_mode(st_mode: int, attributes: Attributes) -> int:
     """With an ACL, the group bits of `st_mode` are its mask. This has what the owning group may really do."""
     entries = _ACL_ENTRY.iter_unpack(attributes.get(_ACL, b"")[_ACL_HEADER_BYTES:])
-    group: int = next((allowed for tag, allowed, _ in entries if tag == _OWNING_GROUP), 0o7)
+    group: int = next((allowed for tag, allowed, _unused in entries if tag == _OWNING_GROUP), 0o7)
     return stat.S_IMODE(st_mode) & (~stat.S_IRWXG | group << 3)
 
 

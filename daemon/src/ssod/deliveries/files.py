@@ -70,7 +70,7 @@ def is_in_memory(path: str) -> bool:
     real, kind = PurePath(os.path.realpath(os.path.dirname(path))), ""
     with open("/proc/self/mounts", encoding="utf-8", errors="surrogateescape") as mounts:
         longest = 0
-        for _, escaped, each, *_ in (line.split(" ") for line in mounts):
+        for _unused, escaped, each, *_rest in (line.split(" ") for line in mounts):
             point = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), escaped)
             if len(point) >= longest and real.is_relative_to(point):
                 longest, kind = len(point), each

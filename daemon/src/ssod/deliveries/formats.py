@@ -67,7 +67,7 @@ def _is_misread_by_yaml(value: str) -> bool:
 
 
 def _check_lines(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
-    _, *later_lines = value.removesuffix("\n").split("\n")
+    _unused, *later_lines = value.removesuffix("\n").split("\n")
     leaves_block = escape == "raw" and any(each.strip() and not each.startswith(place.indent) for each in later_lines)
     if leaves_block and (place.block_header or file_format == "yaml"):
         is_certain = file_format == "yaml" and bool(place.block_header)

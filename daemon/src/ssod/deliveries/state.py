@@ -143,6 +143,8 @@ def lock_state(path: Path) -> bool:
 def find_lock_holder(path: Path) -> int | None:
     """The process id of the service, if one runs. Raises OSError."""
     with suppress(FileNotFoundError), path.open("r+b") as stream:
-        kind, *_, process = _FLOCK.unpack(fcntl.fcntl(stream, fcntl.F_GETLK, _FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)))
+        kind, *_unused, process = _FLOCK.unpack(
+            fcntl.fcntl(stream, fcntl.F_GETLK, _FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0))
+        )
         return None if kind == fcntl.F_UNLCK else int(process)
     return None

@@ -99,7 +99,7 @@ def read_units(units: Sequence[str], *names: str) -> dict[str, dict[str, str]]:
     instances = (each.replace("@.", "@any.") for each in units)  # systemd describes only the instances of a template
     text = _run_checked("systemctl", "show", f"--property={','.join(names)}", "--", *instances).decode(errors="replace")
     blocks = (
-        {name: value for name, _, value in (line.partition("=") for line in each.splitlines())} for each in text.split("\n\n")
+        {name: value for name, _unused, value in (line.partition("=") for line in each.splitlines())} for each in text.split("\n\n")
     )
     return {unit: next(blocks, {}) for unit in units}
 

@@ -182,5 +182,5 @@ def element_value(element: Element, description: str) -> str | None:
     stripped = text.strip(_XML_WHITESPACE)
     if not stripped:
         return None
-    before, _, after = text.partition(stripped)
+    before, _unused, after = text.partition(stripped)
     return stripped if "\n" in before and "\n" in after and "\n" not in stripped else text

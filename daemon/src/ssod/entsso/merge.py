@@ -54,7 +54,7 @@ def merge_entsso_files(
         applications += [(each.name or file_name, each) for each in file.applications]
         merged.mappings += file.mappings
         merged.system |= file.system
-    names = {name for name, _ in applications}
+    names = {name for name, _unused in applications}
     options = _use_entsso_names_in_options(options, names)
     mapped = {each.application.casefold() for each in merged.mappings} if options.excluded else set()
     unknown = sorted(name for name in options.excluded - names if name.casefold() not in mapped)
@@ -82,12 +82,14 @@ def _indexes_renamed_by_option(applications: list[NamedApplication]) -> list[int
     """The indexes of the applications that `--name APP` can mean: those without a name, or else those that were named after their
     file, or else all.
     """
-    unnamed = [index for index, (name, _) in enumerate(applications) if not name]
-    return unnamed or [index for index, (_, each) in enumerate(applications) if not each.name] or list(range(len(applications)))
+    unnamed = [index for index, (name, _unused) in enumerate(applications) if not name]
+    return (
+        unnamed or [index for index, (_unused, each) in enumerate(applications) if not each.name] or list(range(len(applications)))
+    )
 
 
 def _find_rename_option_problems(applications: list[NamedApplication], options: ImportOptions) -> Iterator[str]:
-    names = [name for name, _ in applications]
+    names = [name for name, _unused in applications]
     if names.count("") > 1:
         yield (
             f"{names.count('')} of the files are settings of BTDF, which do not name their application: "
@@ -102,7 +104,7 @@ def _find_rename_option_problems(applications: list[NamedApplication], options: 
 
 def _name_and_merge_applications(merged: MergedEntssoFiles, applications: list[NamedApplication], options: ImportOptions) -> None:
     targets = set(_indexes_renamed_by_option(applications)) if options.name else set()
-    has_several_unnamed = sum(not name for name, _ in applications) > 1
+    has_several_unnamed = sum(not name for name, _unused in applications) > 1
     spellings: dict[str, str] = {}
     for index, (old, application) in enumerate(applications):
         new = options.renamed.get(old, options.name if index in targets else old)

@@ -82,7 +82,7 @@ class ImportComparison:
             # The time does not matter: a duration counts as a change only if it is another one.
             dates = next_dates(stored.notes.dates, config.notes.dates, (), stored.notes.certificates, 0)
             new_dates = [f"the {each} changes" for each in date_changes(stored.notes.dates, dates, dict(changes))]
-            if self._differs("configs", label, [*(sentence for _, sentence in changes), *new_dates]):
+            if self._differs("configs", label, [*(sentence for _unused, sentence in changes), *new_dates]):
                 different.rows.configs.append(config._replace(version=stored.version))
 
     async def _compare_mappings(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
@@ -96,7 +96,7 @@ class ImportComparison:
                 new.mappings.append(owned)
                 continue
             changes += _compare_attributes(stored.mapping, mapping, MAPPINGS.signed_columns)
-            if self._differs("mappings", label, [sentence for _, sentence in changes]):
+            if self._differs("mappings", label, [sentence for _unused, sentence in changes]):
                 sealed = owned.sealed._replace(mapping=mapping._replace(version=stored.mapping.version))
                 different.rows.mappings.append(owned._replace(sealed=sealed))
 
@@ -108,7 +108,7 @@ class ImportComparison:
                 new.unit_credentials.append(grant)
                 continue
             changes = _compare_attributes(stored, grant, ("application", "config", "field"))
-            if self._differs("unit_credentials", label, [sentence for _, sentence in changes]):
+            if self._differs("unit_credentials", label, [sentence for _unused, sentence in changes]):
                 different.rows.unit_credentials.append(grant)
 
     def _compare_values(

@@ -58,7 +58,9 @@ def _live_rows_with_values(
 ) -> Iterator[tuple[Key, Columns | None, dict[str, bytes]]]:
     """For each row, yield its key, the row, and its values by field. If a row is being deleted, yield None in place of the row."""
     signer, owners = connection.signer, read_rows_after_key(connection, table.table, table.key_columns, after, limit)
-    applications = {each.name: each.visible_to_callers for each in read_applications(connection, {key[0] for key, _ in owners})}
+    applications = {
+        each.name: each.visible_to_callers for each in read_applications(connection, {key[0] for key, _unused in owners})
+    }
     for row, values, verdict in inspect_rows(connection, table, owners):
         row_id = table.row_id(row)
         if (application := applications.get(row_id.key[0])) is None:

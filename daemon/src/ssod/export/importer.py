@@ -91,10 +91,10 @@ class StoreImporter(ServiceBase):
         already belongs to a principal that is not in the import. Those in the import may exchange their accounts.
         """
         owners: dict[str, dict[str, str]] = {}
-        for application, (mapping, _) in imported.mappings:
+        for application, (mapping, _unused) in imported.mappings:
             if application in applications and requires_unique_external_ids(applications[application].type):
                 owners.setdefault(application, {})[mapping.external_id] = mapping.principal
-        in_import = {(application, mapping.principal) for application, (mapping, _) in imported.mappings}
+        in_import = {(application, mapping.principal) for application, (mapping, _unused) in imported.mappings}
         return [
             f"{mapping_label(application, new_owners[account])}: {account} is the account of {owner}"
             for application, new_owners in owners.items()

@@ -75,7 +75,7 @@ def rows_to_export_page(environment_id: str, rows: StoreRows, next_page: str | N
         ],
         disabled_by_user=[
             d.DisabledEntry(application=application, principal=mapping.principal)
-            for application, (mapping, _) in rows.mappings
+            for application, (mapping, _unused) in rows.mappings
             if mapping.disabled_by_user
         ],
         unit_credentials=[d.UnitCredentialEntry(**unit._asdict()) for unit in rows.unit_credentials],
@@ -95,7 +95,7 @@ def select_entries(request: d.ImportRequest, conditions: list[str]) -> d.Store:
 
     def selected(section: str, entries: list[E]) -> list[E]:
         matches = [(entry, only & entry_selectors(section, asdict(entry))) for entry in entries]
-        matched.update(*(selectors for _, selectors in matches))
+        matched.update(*(selectors for _unused, selectors in matches))
         return [entry for entry, selectors in matches if selectors]
 
     store = d.Store(
@@ -192,7 +192,7 @@ def store_row_labels(rows: StoreRows) -> Iterator[str]:
     yield from (f"application {each.name}" for each in rows.applications)
     yield from (f"role {role}" for role in rows.roles)
     yield from (config_label(each.application, each.name) for each in rows.configs)
-    yield from (mapping_label(application, mapping.principal) for application, (mapping, _) in rows.mappings)
+    yield from (mapping_label(application, mapping.principal) for application, (mapping, _unused) in rows.mappings)
     yield from (unit_credential_label(each.unit, each.credential) for each in rows.unit_credentials)
 
 

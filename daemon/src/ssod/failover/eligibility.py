@@ -102,7 +102,7 @@ class MasterEligibilityChecker(ServiceBase):
         if self._disk_check is None or self._disk_check.done():
             self._disk_check = asyncio.create_task(self._check_disk())
         check = self._disk_check  # `self._disk_check` may be replaced during the wait
-        done, _ = await asyncio.wait({check}, timeout=HEALTH_CHECK_TIMEOUT)
+        done, _unused = await asyncio.wait({check}, timeout=HEALTH_CHECK_TIMEOUT)
         return check.result() if done else [DISK_TIMEOUT_MESSAGE]
 
     async def _check_disk(self) -> list[str]:

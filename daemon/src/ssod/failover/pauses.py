@@ -35,7 +35,7 @@ class TakeoverService(ServiceBase):
     async def candidates_for_status(self) -> list[Candidate] | None:
         """Like `read_candidates`, for the status. None if the database cannot be reached."""
         try:
-            _, standbys = await self._read_candidates()
+            _unused, standbys = await self._read_candidates()
         except DatabaseUnavailable:
             return None
         return standbys

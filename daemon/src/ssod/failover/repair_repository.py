@@ -81,7 +81,7 @@ def _has_signed(connection: Connection, key_id: bytes) -> bool:
 
 
 def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
-    tables = (*(table for table, _ in ENCRYPTED_VALUE_TABLES.values()), t.old_version)
+    tables = (*(table for table, _unused in ENCRYPTED_VALUE_TABLES.values()), t.old_version)
     return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table in tables)
 
 

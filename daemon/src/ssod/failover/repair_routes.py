@@ -14,7 +14,7 @@ from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirm
 from ssod.failover.repair import RepairService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas.peers import DatabaseEpoch, Keyring, PeerLedger
+from ssod.schemas.peers import DatabaseEpoch, Keyring, PeerLedger  # pylint: disable=unused-import  # named in a cast
 from ssod.schemas.repair import Repaired
 
 

@@ -119,7 +119,7 @@ class ApplicationRollback(ServiceBase):
         definition = old[version].application
         # Lower limits would remove the versions that are needed to undo this rollback.
         limits = definition.history.at_least((stored or old[max(old)].application).history)
-        own = [each for _, each in sorted(old.items()) if each.application.created_at == definition.created_at]
+        own = [each for _unused, each in sorted(old.items()) if each.application.created_at == definition.created_at]
         return _Goal(time, definition._replace(history=limits), [grant for each in own for grant in each.grants], False)
 
     async def _goal_of_undelete(self, name: str, stored: Application | None, records: Sequence[ChangeRecord]) -> _Goal | None:

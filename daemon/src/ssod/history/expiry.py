@@ -76,7 +76,7 @@ def _read_limits(connection: SigningConnection, names: set[str]) -> Iterator[tup
     applications = read_applications_for_policy(connection, names)
     yield from ((each.name, each.history) for each in applications if each.rejected is None)
     deleted = [(name, name) for name in names - {each.name for each in applications}]
-    for (name, _), newest in read_newest_versions(connection, "application", deleted).items() if deleted else ():
+    for (name, _unused), newest in read_newest_versions(connection, "application", deleted).items() if deleted else ():
         old = read_old_definition(connection, name, newest.kept)
         yield name, old.application.history if old is not None else DEFAULT_HISTORY_LIMITS
 

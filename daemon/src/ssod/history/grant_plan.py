@@ -31,7 +31,7 @@ def plan_grants(facts: GrantFacts) -> GrantPlan:
     for each in facts.saved:
         saved.setdefault(each.name, []).append(each)
     for name in sorted({*saved, *facts.first_changes, *facts.signed_later}):
-        now, first, (unit, _, credential) = present.get(name), facts.first_changes.get(name), name.partition("/")
+        now, first, (unit, _unused, credential) = present.get(name), facts.first_changes.get(name), name.partition("/")
         if first is not None and first.action == "create":
             plan.remove.extend([now] if now else [])
         elif first is not None and first.action != "undelete":

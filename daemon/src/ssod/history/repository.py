@@ -167,7 +167,7 @@ class HistoryRepository(Repository):
 
     def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
         """Up to `limit` changes in these periods and not after `until`, newest first."""
-        since = min((first for first, _ in periods.spans), default=END_OF_TIME)
+        since = min((first for first, _unused in periods.spans), default=END_OF_TIME)
         query = select(t.history).where(_H.at.between(since, until), is_in_periods(periods)).order_by(_H.at.desc()).limit(limit)
         with index_scan_transaction(self._database) as connection:
             rows = connection.execute(query if application is None else query.filter_by(application=application))

@@ -74,7 +74,7 @@ def _read_header(path: Path) -> Header:
 def _convert(earlier: Path, header: Header, new: CopyFile) -> None:
     new.create(replace(header, format=COPY_FORMAT))
     new.close()
-    with closing(sqlite3.connect(new.path)) as connection, connection:
+    with closing(sqlite3.connect(new.path)) as connection, connection:  # pylint: disable=confusing-with-statement
         connection.execute("ATTACH ? AS earlier", (str(earlier),))
         names = [name for (name,) in connection.execute("SELECT name FROM main.sqlite_master WHERE type = 'table'")]
         for name in set(names) - {"copy_header", *(["copy_note"] if header.format == FORMAT_1 else [])}:
@@ -116,7 +116,9 @@ def _convert_notes(connection: sqlite3.Connection) -> dict[RowId, RowState]:
         (_row_id(name, first, second), state, decode_row(SIGNED_TABLES[name], row), stamp)
         for name, first, second, state, row, stamp in connection.execute(query)
     ]
-    owners = {row.key[0]: each.columns["created_at"] or 0 for row, _, each, _ in kept if row.table == tables.APPLICATIONS.name}
+    owners = {
+        row.key[0]: each.columns["created_at"] or 0 for row, _unused, each, _unused in kept if row.table == tables.APPLICATIONS.name
+    }
     owners |= dict(connection.execute("SELECT name, coalesce(created_at, 0) FROM main.application"))
     connection.execute("CREATE TEMP TABLE owner (name TEXT PRIMARY KEY, identity INTEGER)")
     connection.executemany("INSERT INTO owner VALUES (?, ?)", owners.items())

@@ -56,7 +56,7 @@ def read_records(
     """The time and the action of each record that has written or deleted one of these versions."""
     found: defaultdict[tuple[RowId, int], list[tuple[int, str]]] = defaultdict(list)
     if versions:
-        rows = {_pair(row): row for row, _ in versions}
+        rows = {_pair(row): row for row, _unused in versions}
         keys = [(*_pair(row), version, version) for row, version in versions]
         for application, name, version, at, action in _select_records(connection, table, keys, only_deletions=False):
             if (application, name) in rows:
@@ -72,7 +72,7 @@ def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[Ro
     found = _select_records(connection, table, [(*pair, *_ALL_VERSIONS) for pair in by_pair], only_deletions=True)
     return {
         by_pair[application, name]: Record(version, at)
-        for application, name, version, at, _ in sorted(map(tuple, found))
+        for application, name, version, at, _unused in sorted(map(tuple, found))
         if (application, name) in by_pair
     }
 
@@ -100,7 +100,7 @@ def find_evidence(
 
 def _is_recorded(state: RowState, records: Sequence[tuple[int, str]]) -> bool:
     if state.record.at:
-        return any(at == state.record.at for at, _ in records)
+        return any(at == state.record.at for at, _unused in records)
     # An undelete uses the number again, so the records before the deletion are those of another state.
     deleted_at = max((at for at, action in records if action == "delete" and at < state.stamp), default=0)
     return any(abs(at - state.stamp) <= _SAME_TRANSACTION and action != "delete" and at > deleted_at for at, action in records)
@@ -135,7 +135,7 @@ def _search_history(connection: SigningConnection, row: RowId, states: Sequence[
         connection.scalar(records.with_only_columns(func.max(_H.at + 0))) or 0, found.current.stamp if found.current else 0
     )
     contents = read_old_versions(connection, Entry(row.key[0], "config", row.key[1]))
-    kept = {(each.created_at, each.updated_at, frozenset(each.values)) for _, each in contents if each is not None}
+    kept = {(each.created_at, each.updated_at, frozenset(each.values)) for _unused, each in contents if each is not None}
     return found._replace(
         archived={each.key for each in states if (each.identity, each.updated_at, each.fields) in kept and changed_at > each.stamp}
     )

@@ -293,7 +293,7 @@ class CopyFile:
         is_same = [_lost.c[name] == _n[name] for name in ("name", "first", "second")]
         size: Any = select(func.total(func.length(_lost.c.content))).where(*is_same).scalar_subquery()
         if table.values is not None:
-            first, second, _ = table.values.table.primary_key.columns
+            first, second, _unused = table.values.table.primary_key.columns
             total = func.total(func.length(table.values.table.c.envelope))
             size += select(total).where(first == _n.first, second == _n.second).scalar_subquery()
         with self.engine.connect() as connection:
@@ -378,7 +378,7 @@ def _state_values(state: RowState | None) -> tuple[object, ...]:
 
 
 def _note_values(row: RowId, entry: Entry) -> tuple[object, ...]:
-    mirror, lost, _ = entry.known
+    mirror, lost, _unused = entry.known
     lost_stamp = max((each.stamp for each in lost if each.row is not None), default=0) if lost else 0
     has_row = mirror is not None and mirror.row is not None
     return row.table, *_pair(row), entry.is_stale, entry.fingerprint, has_row, bool(lost), lost_stamp, *_state_values(mirror)

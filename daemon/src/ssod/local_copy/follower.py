@@ -38,7 +38,7 @@ FLUSH_TIMEOUT = 1.0
 
 async def _is_finished(work: AsyncIterator[None]) -> bool:
     """Do its next part."""
-    async for _ in work:
+    async for _unused in work:
         return False
     return True
 
@@ -216,7 +216,7 @@ class CopyFollower(ServiceBase):
         rows |= {row for row, state in recent.items() if (notes[row].signed_at != state.stamp if row in notes else has_all)}
         await self._read_rows(rows, changed, recent)
         for role in roles:
-            async for _ in self._read_unknown(Scope(tables.ROLE_MEMBERS, role)):
+            async for _unused in self._read_unknown(Scope(tables.ROLE_MEMBERS, role)):
                 pass
         backlog.finish(announced, roles, wanted)
         copy.lost_rows.forget(recent, unnoticed)
@@ -235,7 +235,7 @@ class CopyFollower(ServiceBase):
         copy, applied, decisions = self._copy, self._applied_decisions, self._node.rights.decisions
         if applied != decisions:
             new = decisions.withdrawals.items() - (applied.withdrawals.items() if applied is not None else ())
-            destroyed = set(filter(None, (parse_destruction_key(key) for key, _ in new)))
+            destroyed = set(filter(None, (parse_destruction_key(key) for key, _unused in new)))
             if destroyed or copy.counts.lost:
                 await copy.run(erase_rows, copy.file, destroyed, decisions)
                 await copy.recount()
@@ -297,7 +297,7 @@ class CopyFollower(ServiceBase):
             after = notes[-1].row
             yield
         if self._has_all(scope.table):
-            async for _ in self._read_unknown(scope):
+            async for _unused in self._read_unknown(scope):
                 yield
 
     async def _read_unknown(self, scope: Scope) -> AsyncIterator[None]:

@@ -45,7 +45,7 @@ class CopyOffers:
             if copy.disk_problem is not None:
                 raise DatabaseUnavailable("its local copy cannot be read")
             return CopiedKeys(keys=[], last=None)
-        recent, _ = copy.lost_rows.list_news()
+        recent, _unused = copy.lost_rows.list_news()
         try:
             notes = await copy.run(copy.file.list_notes, table, "", RowId(name, tuple(after)) if after else None, KEYS_PER_PAGE)
         except CopyFailed:
@@ -53,7 +53,7 @@ class CopyOffers:
         keys = [
             CopiedKey(key=list(each.row.key), signed_at=each.signed_at, deleted_at=each.deleted_at)
             for each in notes
-            for _ in range(2 if each.has_lost or each.row in recent else bool(each.signed_at or each.deleted_at))
+            for _unused in range(2 if each.has_lost or each.row in recent else bool(each.signed_at or each.deleted_at))
         ]
         return CopiedKeys(keys=keys, last=list(notes[-1].row.key) if len(notes) == KEYS_PER_PAGE else None)
 
@@ -63,7 +63,7 @@ class CopyOffers:
     async def read_states(self, name: str, keys: Sequence[Sequence[str]]) -> CopiedStates:
         """Answers for the first keys, and for all unless their rows are large."""
         copy, table = self._copy, _find_table(name, keys)
-        rows, (recent, _) = [RowId(name, tuple(key)) for key in keys], copy.lost_rows.list_news()
+        rows, (recent, _unused) = [RowId(name, tuple(key)) for key in keys], copy.lost_rows.list_news()
         try:
             entries = dict.fromkeys(rows) if copy.header is None or not rows else await copy.run(load_batch, copy.file, table, rows)
         except CopyFailed:

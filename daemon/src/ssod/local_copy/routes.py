@@ -15,7 +15,7 @@ from ssod.local_copy.row_confirmer import RowConfirmer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
-from ssod.schemas.peers import Keyring, PeerLedger
+from ssod.schemas.peers import Keyring, PeerLedger  # pylint: disable=unused-import  # named in a cast
 from ssod.schemas.pending import KeptInCopy
 
 

@@ -31,7 +31,7 @@ class RowConfirmer(ServiceBase):
     async def _wait_for(self, row: RowId, wanted: tuple[int, int]) -> str | None:
         copy = self._copy
         copy.follow([row])
-        for _ in range(round(KEEP_TIMEOUT / KEEP_POLL_INTERVAL)):
+        for _unused in range(round(KEEP_TIMEOUT / KEEP_POLL_INTERVAL)):
             entry = (await copy.run(copy.file.load, CONFIGS, [row])).get(row)
             mirror = entry.known.mirror if entry is not None else None
             if mirror is not None and (mirror.record.version, mirror.updated_at) == wanted:

@@ -150,7 +150,7 @@ class CopySource(Repository):
 
 def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, int]:
     assert table.values is not None  # noqa: S101  for the type checker
-    first, second, _ = table.values.table.primary_key.columns
+    first, second, _unused = table.values.table.primary_key.columns
     query = select(first, second, func.sum(func.length(table.values.table.c.envelope))).group_by(first, second)
     found = connection.execute(where_any_pair(connection, query, first, second, [row.key for row in rows]))
     sizes = {(application, name): size for application, name, size in found}

@@ -42,7 +42,7 @@ def _batches(table: SignedTable, rows: Sequence[RowId]) -> Iterator[list[RowId]]
         return (*row.key[:-1], row.key[-1].removesuffix(PENDING_SUFFIX))
 
     batch: list[RowId] = []
-    for _, group in itertools.groupby(sorted(rows, key=lambda row: (unit(row), row)), unit):
+    for _unused, group in itertools.groupby(sorted(rows, key=lambda row: (unit(row), row)), unit):
         batch += group
         if len(batch) >= ROWS_PER_WRITE or table is tables.APPLICATIONS:
             yield batch

@@ -68,7 +68,7 @@ def _entry_write(connection: SigningConnection, row: RowId, state: RowState, low
     signer = connection.signer
     assert signer.keyring is not None  # noqa: S101  it has checked the row
     assert state.row is not None  # noqa: S101  for the type checker
-    values = {field: value.decode() for (field, _), value in signer.decrypt_values(CONFIGS, *state.row).items()}
+    values = {field: value.decode() for (field, _unused), value in signer.decrypt_values(CONFIGS, *state.row).items()}
     notes = parse_notes(state.row.columns["notes"])
     return EntryWrite(
         application=row.key[0],

@@ -151,7 +151,9 @@ class MappingRepository(Repository):
 
     def find_by_principals(self, application: str, principals: Collection[str]) -> dict[str, EncryptedMapping]:
         with self._database.read_only_connection() as connection:
-            return {principal: sealed for principal, (_, sealed) in _read_for_change(connection, application, principals).items()}
+            return {
+                principal: sealed for principal, (_unused, sealed) in _read_for_change(connection, application, principals).items()
+            }
 
     def find_first_by_position(self, application: str, principals: Collection[str]) -> EncryptedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there

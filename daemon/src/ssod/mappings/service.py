@@ -155,9 +155,9 @@ class MappingService(ServiceBase):
             await self._store_with_current_keyring(permit, application, changed)
         elif changed and requires_unique_external_ids(application.type):
             await self._executor(
-                self._repository.reject_taken_accounts, application.name, [result.mapping for result, _ in changed]
+                self._repository.reject_taken_accounts, application.name, [result.mapping for result, _unused in changed]
             )
-        created = sum(1 for result, _ in changed if not result.mapping.version)
+        created = sum(1 for result, _unused in changed if not result.mapping.version)
         return Loaded(created=created, changed=len(changed) - created, unchanged=len(desired) - len(changed))
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
@@ -321,7 +321,7 @@ class MappingService(ServiceBase):
         keyring: Keyring | None,
     ) -> list[Mapping]:
         key_id = keyring.current.id if keyring else None
-        if any(result.mapping.key_ids for result, _ in desired):
+        if any(result.mapping.key_ids for result, _unused in desired):
             self._require_keyring_for_history(application)
         changes = []
         for number, (result, each) in enumerate(desired):
@@ -332,7 +332,7 @@ class MappingService(ServiceBase):
         now = self._node.clock.now().utc
         versions = await self._executor(self._repository.put, application.name, changes, key_id, now, self._author(permit))
         stored = []
-        for (result, _), change, version in zip(desired, changes, versions, strict=True):
+        for (result, _unused), change, version in zip(desired, changes, versions, strict=True):
             fields = (*result.changes.names, *(result.attributes if result.mapping.version else ()))
             permit.audit_new_version(f"{application.name}/{change.mapping.principal}", version, fields)
             stored.append(change.mapping._replace(version=version, updated_at=now, rejected=None))

@@ -47,7 +47,7 @@ class ClockGuard:
         """See `ClockWatch.is_future_wrong`. `database_time` was read just now, and may show another jump."""
         watch, now = self.watch, self._clock.monotonic()
         if database_time is not None:
-            watch, _ = observe(watch, ClockReading("database", database_time, now, now))
+            watch, _unused = observe(watch, ClockReading("database", database_time, now, now))
         return watch.is_future_wrong(now)
 
 

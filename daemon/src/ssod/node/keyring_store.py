@@ -182,7 +182,7 @@ class KeyringStore:
 
     async def read_sealed(self) -> Keyring | None:
         """The keyring from the sealed copy. None if there is no copy, or if it cannot be decrypted."""
-        content, _ = await self._read_sealed_copy()
+        content, _unused = await self._read_sealed_copy()
         return content.keyring if content is not None else None
 
     async def load(self, environment: Environment | None = None) -> None:
@@ -197,7 +197,7 @@ class KeyringStore:
         if self.cache is not None:
             await self.cache.load(lambda keyring: match_keyring_to_database(keyring, environment))
             return
-        content, _ = await self._read_sealed_copy()
+        content, _unused = await self._read_sealed_copy()
         keyring = match_keyring_to_database(content.keyring, environment) if content is not None else None
         if content is None or keyring is None or self._node.keyring is not None:
             return

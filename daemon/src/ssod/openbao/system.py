@@ -40,7 +40,7 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
     )
     async def show_mount(self, request: Request) -> schemas.Answer[schemas.Mount]:
         """This must never answer 404, because clients would then use version 1 of the KV engine."""
-        kind, _, rest = request.path[0].partition("/")
+        kind, _unused, rest = request.path[0].partition("/")
         name = rest.partition("/")[0]
         if kind == "secret":
             return _engine_mount_answer(request, "secret/", "kv")

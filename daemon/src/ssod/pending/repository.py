@@ -176,7 +176,7 @@ class PendingRepository(Repository):
     def claim(self, key: ConfigKey, claim: Claim, *, force: bool, dry_run: bool) -> StoredPending:
         """Raises PendingClaimed."""
         with self._database.write_transaction() as connection:
-            _, staged, notes, pending = _read_pair(connection, key)
+            _unused, staged, notes, pending = _read_pair(connection, key)
             require_claim(str(key), pending, Claimant(claim.run, force or pending.claim is None))
             pending = replace(pending, claim=claim)
             if not dry_run:

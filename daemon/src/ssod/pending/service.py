@@ -98,7 +98,7 @@ class PendingService(ServiceBase):
         return _pending_answer(stored)
 
     async def claim(self, call: Call, key: ConfigKey, run: str, *, force: bool, dry_run: bool) -> PendingValue:
-        permit, _ = await self._authorize(call, key)
+        permit, _unused = await self._authorize(call, key)
         if not dry_run:
             permit.audit("claim pending value", str(key))
         claim = partial(self._repository.claim, key, self._claim(permit, run), force=force, dry_run=dry_run)
@@ -108,7 +108,7 @@ class PendingService(ServiceBase):
         self, call: Call, key: ConfigKey, claimant: Claimant, if_version: int | None, *, dry_run: bool
     ) -> tuple[int, list[str]]:
         """Returns the new version, and its new fields."""
-        permit, _ = await self._authorize(call, key)
+        permit, _unused = await self._authorize(call, key)
 
         async def write(keyring: Keyring) -> tuple[int, list[str]]:
             if not dry_run:
@@ -130,7 +130,7 @@ class PendingService(ServiceBase):
 
     async def find_forgotten(self, caller: Caller) -> ForgottenChanges:
         """Raises DatabaseUnavailable."""
-        configs, _ = await self._executor(self._due.read_due, 0, only_pending=True)
+        configs, _unused = await self._executor(self._due.read_due, 0, only_pending=True)
         forgotten = [
             StoredPending(ConfigKey(each.application, each.name.removesuffix(PENDING_SUFFIX)), each.version, each.notes.pending)
             for each in configs

@@ -66,7 +66,7 @@ class RecoveryRepository(Repository):
     def count_values_by_app_and_key(self) -> list[ValueCountByAppAndKey]:
         result: list[ValueCountByAppAndKey] = []
         with self._database.read_only_connection() as connection:
-            for kind, (table, _) in ENCRYPTED_VALUE_TABLES.items():
+            for kind, (table, _unused) in ENCRYPTED_VALUE_TABLES.items():
                 columns = (table.c.application, table.c.key_id)
                 statement = select(*columns, func.count()).group_by(*columns).order_by(*columns)
                 result += [ValueCountByAppAndKey(kind, *row) for row in connection.execute(statement)]

@@ -62,7 +62,7 @@ class RightsRepository(Repository):
         rejected = {row for row in self._database.rights.problems if SIGNED_TABLES[row.table].values is None}
         with self._database.read_only_connection() as connection:
             for table in tables.SMALL_TABLES:
-                for row, _, verdict in _inspect_small_table(connection, table):
+                for row, _unused, verdict in _inspect_small_table(connection, table):
                     connection.signer.report(table, row, verdict)
                     rejected.discard(table.row_id(row))
         self._database.rights.clear_rejections(rejected)
@@ -120,7 +120,7 @@ class RightsRepository(Repository):
                 stored = list(read_rows_by_keys(connection, table.table, [table.row_id(each.row).key for each in rows]))
             signatures = {table.row_id(row._mapping): row.signature for row in stored}
             unchanged = [each for each in rows if signatures.get(table.row_id(each.row), b"") == each.row["signature"]]
-            new = [NewSignature(row, signer.sign(table, row, row, values)["signature"]) for row, values, _ in unchanged]
+            new = [NewSignature(row, signer.sign(table, row, row, values)["signature"]) for row, values, _unused in unchanged]
             store_signatures(connection, table, new)
             announce_changes(connection, *(_change_of(table, each.row) for each in rows))
             return unchanged
@@ -147,7 +147,7 @@ class RightsRepository(Repository):
             rows = [row._mapping for row in connection.execute(select(table.table).where(keys)).all()]
             inspected = [InspectedRow(row, {}, connection.signer.inspect(table, row)) for row in rows]
             repaired = [each for each in inspected if _needs_repair(table, each)]
-            for row, _, verdict in repaired:
+            for row, _unused, verdict in repaired:
                 new = {**row, "disabled_at": now} if table is tables.SSO_SWITCH else None
                 if table is tables.APPLICATIONS:
                     new = without_withdrawn_rights(row, verdict.withdrawn)
@@ -159,7 +159,7 @@ class RightsRepository(Repository):
         """If the database is from before a prune, this server knows some rows only from its memory. Sign them before a restart."""
         with self._database.read_only_connection() as connection:
             signer, key_ids = connection.signer, connection.signer.state.signing_key_ids()
-            known = [row for row, _, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
+            known = [row for row, _unused, verdict in _inspect_small_table(connection, table) if verdict.signature is not None]
             rows = [row for row in known if read_envelope_key_id(row["signature"]) not in key_ids]
             signatures = [NewSignature(row, signer.carry_over(table, row, row)["signature"]) for row in rows]
         for start in range(0, len(signatures), ROWS_PER_REPAIR):

@@ -59,7 +59,7 @@ def is_full_batch(values: Sequence[StoredCiphertext], limit: int) -> bool:
 class RotationRepository(Repository):
     def set_next_secret(self, server: str, epoch: int, key: MasterKeyRecord) -> None:
         """Make `key` the next secret. If there is one already, replace it. Raises StaleEpoch."""
-        with master_transaction(self._database, server, epoch) as (connection, _):
+        with master_transaction(self._database, server, epoch) as (connection, _unused):
             connection.execute(delete(t.next_key))
             connection.execute(insert(t.next_key).values(one=1, key_id=key.key_id, canary=key.canary, created_at=key.created_at))
 
@@ -85,7 +85,7 @@ class RotationRepository(Repository):
         """How many values are encrypted with each secret. Leaves out secrets without values."""
         counts: dict[bytes, int] = {}
         with self._database.read_only_connection() as connection:
-            for table, _ in ENCRYPTED_VALUE_TABLES.values():
+            for table, _unused in ENCRYPTED_VALUE_TABLES.values():
                 for key_id, count in connection.execute(select(table.c.key_id, func.count()).group_by(table.c.key_id)):
                     counts[key_id] = counts.get(key_id, 0) + count
         return counts
@@ -97,7 +97,7 @@ class RotationRepository(Repository):
         with self._database.read_only_connection() as connection:
             return sum(
                 connection.execute(select(func.count()).where(table.c.key_id.in_(retired))).scalar_one()
-                for table, _ in ENCRYPTED_VALUE_TABLES.values()
+                for table, _unused in ENCRYPTED_VALUE_TABLES.values()
             )
 
     def count_old_versions(self, key_ids: Collection[bytes]) -> dict[bytes, int]:
@@ -177,11 +177,11 @@ def _store_re_encrypted_values(
     if connection.dialect.name == "postgresql":
         # Use one statement for all values, because many short ones would take much longer.
         columns = {
-            "applications": [value.place.application for value, _ in re_encrypted],
-            "owners": [value.place.owner for value, _ in re_encrypted],
-            "fields": [value.place.field for value, _ in re_encrypted],
-            "before": [value.envelope for value, _ in re_encrypted],
-            "envelopes": [envelope for _, envelope in re_encrypted],
+            "applications": [value.place.application for value, _unused in re_encrypted],
+            "owners": [value.place.owner for value, _unused in re_encrypted],
+            "fields": [value.place.field for value, _unused in re_encrypted],
+            "before": [value.envelope for value, _unused in re_encrypted],
+            "envelopes": [envelope for _unused, envelope in re_encrypted],
         }
         return connection.exec_driver_sql(_BULK_ENVELOPE_UPDATE_SQL[kind], {"key_id": key_id, **columns}).rowcount
     table, owner = ENCRYPTED_VALUE_TABLES[kind]

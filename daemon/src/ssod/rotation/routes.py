@@ -1,7 +1,7 @@
 """Routes for a rotation of the master secret. Each step is a request that can be repeated."""
 
 import re
-from typing import Any, cast
+from typing import Any, cast  # pylint: disable=unused-import  # named in a cast
 
 import msgspec
 

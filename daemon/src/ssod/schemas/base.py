@@ -50,6 +50,8 @@ class Deleted(ApiAnswer, frozen=True):
 def format_timestamp(moment: datetime) -> Time: ...
 @overload
 def format_timestamp(moment: None) -> None: ...
+
+
 def format_timestamp(moment: datetime | None) -> Time | None:
     """RFC 3339, in whole seconds. `moment` must be in UTC."""
     return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None

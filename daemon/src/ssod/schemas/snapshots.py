@@ -98,7 +98,8 @@ def describe_place(place: SnapshotPlace) -> str:
         saved += f", a change has been unsaved for {format_age(place.unsaved_seconds)}"
     elif not place.overdue:
         saved = f"all changes are saved, in the snapshot of {place.taken_at}"
-    return saved + (f" ({errors})" if (errors := describe_errors(place)) else "")
+    errors = describe_errors(place)
+    return f"{saved} ({errors})" if errors else saved
 
 
 def describe_overdue(places: Sequence[SnapshotPlace]) -> str | None:

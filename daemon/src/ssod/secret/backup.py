@@ -32,7 +32,7 @@ async def _run_age(request: AgeRequest) -> AgeResult:
         sys.executable, "-I", "-m", "ssod.secret.age_process", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
     try:
-        out, _ = await process.communicate(msgspec.json.encode(request))
+        out, _unused = await process.communicate(msgspec.json.encode(request))
     except BaseException:
         process.kill()
         raise

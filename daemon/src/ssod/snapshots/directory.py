@@ -74,7 +74,7 @@ class Directory:
         abouts = {}
         for name in names:
             with suppress(OSError, StopIteration), (self.path / str(name)).open("rb") as file:
-                _, abouts[name] = next(read_heads(file.read(HEAD_BYTES)))
+                _unused, abouts[name] = next(read_heads(file.read(HEAD_BYTES)))
         return abouts
 
     def put(self, source: IO[bytes], name: SnapshotName) -> None:

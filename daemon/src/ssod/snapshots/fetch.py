@@ -72,7 +72,7 @@ def _list_files(source: Source) -> list[tuple[str, int]]:
 
 
 def _list_in_order(source: Source) -> list[Listed]:
-    return [each for _, each in sort_listed(list_place(source, _list_files(source)))]
+    return [each for _unused, each in sort_listed(list_place(source, _list_files(source)))]
 
 
 def _newest(source: Source, listed: list[Listed]) -> Source:

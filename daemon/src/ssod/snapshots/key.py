@@ -31,7 +31,7 @@ def create_key(passphrase: str | None, recipients: list[str], backup: str | None
         return SnapshotKey("holdfast snapshot key 1", recipients, None, backup)
     identity = pyrage.x25519.Identity.generate()
     text = f"{identity}\n".encode()
-    encrypted, _ = asyncio.run(encrypt_with_age(text, passphrase, []))
+    encrypted, _unused = asyncio.run(encrypt_with_age(text, passphrase, []))
     if asyncio.run(decrypt_with_age(encrypted, BackupDecryptionKey(passphrase))) != text:
         raise InvalidValue("the new key does not open with its passphrase", next_step="run this again")
     return SnapshotKey("holdfast snapshot key 1", [str(identity.to_public())], encrypted, backup)

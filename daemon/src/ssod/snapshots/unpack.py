@@ -133,7 +133,7 @@ def _to_column_value(value: object) -> object:
 
 def _write_backup(directory: Path, start: Start, keyring: Keyring, key_ids: list[str], opener: BackupDecryptionKey) -> Manifest:
     about, protection = start.about, "recipients" if opener.passphrase is None else "passphrase"
-    backup, _ = asyncio.run(encrypt_backup(keyring, opener.passphrase, start.recipients if opener.passphrase is None else []))
+    backup, _unused = asyncio.run(encrypt_backup(keyring, opener.passphrase, start.recipients if opener.passphrase is None else []))
     secret = SecretFile(SECRET_FILE, sha256_hex(backup), sorted(key.hex() for key in keyring.keys), protection)
     with (directory / DUMP_FILE).open("rb") as file:
         dump = DumpFile(DUMP_FILE, "sqlite", hashlib.file_digest(file, "sha256").hexdigest(), file.tell(), t.REVISION)

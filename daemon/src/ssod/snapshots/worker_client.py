@@ -29,7 +29,7 @@ async def run_in_worker(job: Job, result_type: type[T], timeout: float) -> T:
         raise SnapshotFailed(f"the process for snapshots cannot be started: {error.strerror}") from None
     try:
         async with asyncio.timeout(timeout):
-            output, _ = await process.communicate(msgspec.json.encode(job))
+            output, _unused = await process.communicate(msgspec.json.encode(job))
     except TimeoutError:
         raise SnapshotFailed(f"it has not finished within {timeout:.0f} s", next_step="check the storage and the network") from None
     finally:

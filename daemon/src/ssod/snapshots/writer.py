@@ -52,7 +52,7 @@ def make_snapshot(job: Make) -> Made | Unfit:
             made = _write(job, key, database, spare)
         except OSError:
             raise SnapshotFailed(f"{job.directory}: {error.strerror}") from None
-    for name, _ in spare.list_files():
+    for name, _unused in spare.list_files():
         if isinstance(made, Made) and name != made.name:
             spare.delete(name)
     return made

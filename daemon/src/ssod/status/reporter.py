@@ -76,7 +76,7 @@ class StatusReporter(ServiceBase):
         await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is None:  # do not wait a second time for a database that does not answer
             return await self.build_status()
-        schema_fits, forgotten, *_ = await asyncio.gather(
+        schema_fits, forgotten, *_unused = await asyncio.gather(
             self._check_schema(),
             self._check_pending_values(caller),
             self._refresh_takeovers(),

@@ -64,8 +64,8 @@ def _get_peer_groups_via_libc(descriptor: int) -> bytes:
 def unit_from_cgroup(control_groups: str) -> str | None:
     """The unit in the text of /proc/PID/cgroup: the first part below the slices. None if there is no unit."""
     for line in control_groups.splitlines():
-        number, _, rest = line.partition(":")
-        controllers, _, path = rest.partition(":")
+        number, _unused, rest = line.partition(":")
+        controllers, _unused, path = rest.partition(":")
         if (number, controllers) != ("0", "") and controllers != "name=systemd":
             continue
         below = next((part for part in path.split("/") if part and not part.endswith(".slice")), None)

@@ -67,7 +67,7 @@ class SystemdNotifier:
     @staticmethod
     def take_stored_sockets() -> dict[str, socket.socket]:
         """The sockets that the previous process has stored, by name. No child process inherits them."""
-        process, _, names = (os.environ.pop(variable, "") for variable in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"))
+        process, _unused, names = (os.environ.pop(variable, "") for variable in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"))
         if process != str(os.getpid()) or not names:
             return {}
         sockets = {name: socket.socket(fileno=number) for number, name in enumerate(names.split(":"), _FIRST_STORED_DESCRIPTOR)}

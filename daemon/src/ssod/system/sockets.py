@@ -16,7 +16,7 @@ def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket]
     """Create a listening socket. `[::]` means every address of this host, including IPv4. It means only IPv4 if the kernel has no
     IPv6.
     """
-    host, _, port = address.rpartition(":")
+    host, _unused, port = address.rpartition(":")
     host = host.strip("[]")
     try:
         listener = socket_factory(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)

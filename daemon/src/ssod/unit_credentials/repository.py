@@ -63,7 +63,7 @@ def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[Uni
     """The grants that count. Raises NoKeyring if this server cannot check one."""
     signer = connection.signer
     verdicts = [(row, signer.check(UNIT_GRANTS, row._mapping)) for row in rows]
-    if any(verdict.cause == "unchecked" for _, verdict in verdicts):
+    if any(verdict.cause == "unchecked" for _unused, verdict in verdicts):
         raise signer.state.missing_secret_error()
     return [grant_from_row(row._mapping) for row, verdict in verdicts if verdict.grants]
 

@@ -57,7 +57,7 @@ class UnitCredentialService(ServiceBase):
             context.feed,
             context.node.clock,
             context.copy,
-            lambda _: ESTIMATED_CACHED_GRANT_BYTES,
+            lambda _unused: ESTIMATED_CACHED_GRANT_BYTES,
             CacheLimits(MAX_GRANT_CACHE_ENTRIES, MAX_GRANT_CACHE_ENTRIES * 2 * ESTIMATED_CACHED_GRANT_BYTES),
         )
 
@@ -129,11 +129,11 @@ class UnitCredentialService(ServiceBase):
         async def load_copy() -> tuple[_CachedGrant, datetime]:
             grant, as_of = await self._copy.read(rows, lambda copy: UnitCredentialRepository(copy).find(units, credential))
             identity = (await self._policy.load_application(grant.application)).identity
-            await self._copy.read([RowId("unit_credential", (grant.unit, credential))], lambda _: None, identity)
+            await self._copy.read([RowId("unit_credential", (grant.unit, credential))], lambda _unused: None, identity)
             return (grant, identity), as_of
 
         while True:
-            (grant, identity), _ = await self._cache.get_or_load(key, load, load_copy)
+            (grant, identity), _unused = await self._cache.get_or_load(key, load, load_copy)
             application = await self._policy.load_application(grant.application)
             if application.identity == identity:
                 return grant, application

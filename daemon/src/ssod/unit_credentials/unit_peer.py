@@ -45,7 +45,7 @@ def identify_unit_peer(connection: socket.socket, since: float = float("inf")) -
     """Identify the process that connected. `since` is when the connection was accepted, by CLOCK_BOOTTIME. Raises Forbidden if the
     kernel does not identify the process.
     """
-    pid, uid, _ = get_peer_credentials(connection)
+    pid, uid, _unused = get_peer_credentials(connection)
     try:
         return UnitPeer(uid, get_peer_unit(connection, pid, since))
     except OSError as error:

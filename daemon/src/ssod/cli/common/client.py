@@ -187,7 +187,7 @@ class SsodClient:
 
 def repeat_on_conflict(attempt: Callable[[], None]) -> None:
     """Call `attempt` until nobody else has written first. It must read the present version, and write only if that is unchanged."""
-    for _ in range(MAX_CONFLICTS):
+    for _unused in range(MAX_CONFLICTS):
         try:
             return attempt()
         except ProblemError as problem:

@@ -26,7 +26,7 @@ def exclude_principals(principals: Iterable[str], others: Iterable[str]) -> list
 
 def list_groups(principal: str) -> list[str]:
     """The groups of a Unix user, as principals. Empty for another principal, and if this host does not know the user."""
-    kind, _, name = principal.partition(":")
+    kind, _unused, name = principal.partition(":")
     groups = []
     with suppress(KeyError, ValueError):
         for number in os.getgrouplist(name, pwd.getpwnam(name).pw_gid) if kind == "user" else ():
@@ -77,7 +77,7 @@ def find_unknown_principals(principals: Collection[str]) -> list[str]:
 
 
 def _principal_exists(principal: str) -> bool:
-    kind, _, name = principal.partition(":")
+    kind, _unused, name = principal.partition(":")
     look_up: Callable[[str], object] | None = {"user": pwd.getpwnam, "group": grp.getgrnam}.get(kind)
     try:
         if look_up:

@@ -115,7 +115,7 @@ class ImportRun:
         self._source = source
         self._dry_run = dry_run
         self._replace = replace
-        self.created, self.replaced, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _ in range(3))
+        self.created, self.replaced, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _unused in range(3))
         self.replacements: list[Replacement] = []
         self._exists: dict[str, bool] = {}
 

@@ -52,7 +52,7 @@ def _create_empty_ramfs() -> int:
             _run_ramfs_helper(theirs)
         theirs.close()
         try:
-            message, descriptors, _, _ = socket.recv_fds(ours, 16, 1)
+            message, descriptors, _unused, _unused = socket.recv_fds(ours, 16, 1)
         finally:
             os.waitpid(helper, 0)
     if not descriptors:

@@ -113,7 +113,7 @@ def accounts(
     uses = list(
         find_windows_account_uses(merge_entsso_files(exports, ImportOptions(renamed=names, excluded=frozenset(without or []))))
     )
-    for account in dict.fromkeys(account for account, _ in uses if is_sample_placeholder(account)):
+    for account in dict.fromkeys(account for account, _unused in uses if is_sample_placeholder(account)):
         warn(f"{account} is a placeholder of a sample, and is left out: write the real account into the file")
     new, total = extend_accounts_file(output, ((account, use) for account, use in uses if not is_sample_placeholder(account)))
     echo(f"{output}: {new} new account{'' if new == 1 else 's'}, {total} in all")

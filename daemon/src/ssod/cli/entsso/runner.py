@@ -135,7 +135,9 @@ def _write_csv_templates(
 
 
 def _render_credentials_csv(fields: list[str], mappings: Iterable[DesiredMapping]) -> Iterator[bytes]:
-    rows: Iterator[list[object]] = ([each.principal, each.external_id, each.position, *("" for _ in fields)] for each in mappings)
+    rows: Iterator[list[object]] = (
+        [each.principal, each.external_id, each.position, *("" for _unused in fields)] for each in mappings
+    )
     yield codecs.BOM_UTF8  # without it, spreadsheets would use the code page of their host
     header: list[object] = ["principal", "external_id", "position", *fields]
     for row in chain([header], rows):

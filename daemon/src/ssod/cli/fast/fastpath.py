@@ -145,5 +145,5 @@ def _send_raw_request(path: str, command: FastCommand) -> tuple[int, bytes]:
         response = b""
         while chunk := connection.recv(65536):
             response += chunk
-    head, _, body = response.partition(b"\r\n\r\n")
+    head, _unused, body = response.partition(b"\r\n\r\n")
     return int(head.split(b" ", 2)[1]), body

@@ -20,7 +20,7 @@ Page = dict[str, Any]
 
 def render_export(pages: Iterator[Page]) -> Iterator[str]:
     """Yield the lines of the file while the pages of the export arrive."""
-    first = next(pages)
+    first = next(pages)  # pylint: disable=stop-iteration-return  # even an empty store has one page
     yield _EXPORT_FILE_HEADER
     yield f"format: {_to_yaml_safe_json(first['format'])}\n"
     yield f"environment_id: {_to_yaml_safe_json(first['environment_id'])}\n"
@@ -29,7 +29,7 @@ def render_export(pages: Iterator[Page]) -> Iterator[str]:
         while remaining[0] != name:
             yield f"{remaining.pop(0)}: []\n"
         yield f"{remaining.pop(0)}:\n"
-        yield from (f"  - {_to_yaml_safe_json(entry)}\n" for _, entry in entries)
+        yield from (f"  - {_to_yaml_safe_json(entry)}\n" for _unused, entry in entries)
     yield from (f"{name}: []\n" for name in remaining)
 
 

@@ -102,7 +102,7 @@ def _re_encrypt_all(session: CliSession, rate: int) -> None:
     earlier_steps = list(session.steps.done)
     damaged: list[ValuePlace] = []
     with progress_bar(remaining, "values") as advance:
-        for _ in range(MAX_RE_ENCRYPT_PASSES):
+        for _unused in range(MAX_RE_ENCRYPT_PASSES):
             damaged = []
             for batch in _re_encrypt_batches(session):
                 count += batch.renewed

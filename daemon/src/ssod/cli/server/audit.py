@@ -157,7 +157,7 @@ def summary(
     if not re.fullmatch(r"ssod|(user|uid|unit|certificate):(?!\*$).+", principal):
         raise UsageError(f"no caller has the name {principal}", next_step="write user:NAME, certificate:NAME or unit:NAME")
     ordered = _sort_named_log_files(files) if files else _find_local_log_files(_load_config_of_readable_log(config))
-    found = summarize((raw for _, raw in _read_audit_lines(ordered)), principal)
+    found = summarize((raw for _unused, raw in _read_audit_lines(ordered)), principal)
     found.groups = list_groups(principal)
     if as_json:
         print_json(msgspec.json.encode(found))
@@ -235,7 +235,7 @@ def _unreadable_audit_log_error(error: Exception, path: Path | None = None) -> C
 
 
 def _parse_audit_anchor(text: str) -> AuditLogHead:
-    sequence, _, chain = text.partition(":")
+    sequence, _unused, chain = text.partition(":")
     try:
         return msgspec.convert((int(sequence), chain), AuditLogHead)
     except (ValueError, msgspec.ValidationError):

@@ -58,7 +58,7 @@ def split_into_shares(secret: bytes, threshold: int, holders: Sequence[str]) -> 
     rows = zip(*(Shamir.split(threshold, len(holders), block, ssss=False) for block in blocks), strict=True)
     texts = []
     for holder, parts in zip(holders, rows, strict=True):
-        value = b"".join(part for _, part in parts)
+        value = b"".join(part for _unused, part in parts)
         share = ShamirShare(SHARE_FORMAT, secret_fingerprint(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
         with_checksum = msgspec.structs.replace(share, sum=share.compute_checksum())
         texts.append(msgspec.json.format(msgspec.json.encode(with_checksum), indent=2) + b"\n")

@@ -84,7 +84,9 @@ def _set_up_postgres_session(
     dialect: Dialect, options: str, timeouts: dict[str, int], restored: bool, connection: Any, record: ConnectionPoolEntry
 ) -> None:
     before, connection.autocommit = connection.autocommit, True
-    *_, is_shared, _, process_id, record.info[DB_START_TIME_INFO_KEY] = connection.execute(_SESSION_SETUP_SQL).fetchone()
+    *_unused, is_shared, _unused, process_id, record.info[DB_START_TIME_INFO_KEY] = connection.execute(
+        _SESSION_SETUP_SQL
+    ).fetchone()
     # A pooler gives its client an invented process id.
     record.info[IS_POOLED_INFO_KEY] = process_id != connection.info.backend_pid
     try:
@@ -140,20 +142,20 @@ def _guard_against_replaced_sqlite(engine: Engine, path: str) -> None:
     opened: set[tuple[int, int]] = set()
 
     @event.listens_for(engine, "do_connect")
-    def _refuse_another(dialect: Dialect, *_: object) -> None:
+    def _refuse_another(dialect: Dialect, *_unused: object) -> None:
         if opened and _device_and_inode(path) not in opened:
             raise dialect.loaded_dbapi.OperationalError(
                 f"{path} was deleted or replaced while in use: put it back, or restart ssod to use a new one"
             )
 
     @event.listens_for(engine, "connect")
-    def _note(*_: object) -> None:
+    def _note(*_unused: object) -> None:
         file = _device_and_inode(path)
         if file is not None and not opened:
             opened.add(file)
 
     @event.listens_for(engine, "checkout")
-    def _leave(connection: Any, *_: object) -> None:
+    def _leave(connection: Any, *_unused: object) -> None:
         if opened and _device_and_inode(path) not in opened:
             connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").close()  # the old log must not change the new file
             raise DisconnectionError

@@ -59,7 +59,7 @@ class DbConnectionRegistry:
         if before not in (None, server):
             self.close_older_than(entry[1])
         with self._lock:
-            for number in [number for number, (reference, _) in self._connections.items() if reference() is None]:
+            for number in [number for number, (reference, _unused) in self._connections.items() if reference() is None]:
                 del self._connections[number]
             self._connections[id(connection)] = entry
 

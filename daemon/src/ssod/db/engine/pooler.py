@@ -33,7 +33,7 @@ def set_up_pooled_session(connection: Any, timeouts: dict[str, int]) -> None:
     """Set the time limits, because a pooler ignores the `options` of the login. Raises SharedSession if the session has lost the
     mark that db/engine has just set. The connection must be in autocommit mode.
     """
-    mark, read_only, _ = connection.execute(_POOLED_SETUP_SQL, [json.dumps(timeouts)]).fetchone()
+    mark, read_only, _unused = connection.execute(_POOLED_SETUP_SQL, [json.dumps(timeouts)]).fetchone()
     if not mark:
         raise SharedSession
     announced = connection.info.parameter_status("default_transaction_read_only")

@@ -43,7 +43,7 @@ def inspect_rows(connection: SigningConnection, table: SignedTable, rows: Sequen
     signer = connection.signer
     signer.skip_unseen()
     if table.values is None:
-        yield from (InspectedRow(row._mapping, {}, signer.inspect(table, row._mapping)) for _, row in rows)
+        yield from (InspectedRow(row._mapping, {}, signer.inspect(table, row._mapping)) for _unused, row in rows)
         return
     for key, row, by_field in attach_field_values(connection, rows, table.values.table, table.key_columns):
         values = {field: value.envelope for field, value in by_field.items()}

@@ -3,6 +3,7 @@
 import os
 from collections.abc import Collection, Iterable, Mapping
 from functools import cached_property
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
@@ -29,8 +30,8 @@ if TYPE_CHECKING:
     from ssod.db.signing.connection import SigningConnection
 
 _TRUSTED = Verdict()
-_NO_VALUES: Envelopes = {}
-_NO_PLAINTEXTS: Plaintexts = {}
+_NO_VALUES: Envelopes = MappingProxyType({})
+_NO_PLAINTEXTS: Plaintexts = MappingProxyType({})
 
 
 class RowSigner:
@@ -202,7 +203,7 @@ class RowSigner:
         """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted.
         Returns None if the server does not check rights.
         """
-        (cause, signature, _), row_id = self.check(table, row, values, known), table.row_id(row)
+        (cause, signature, _unused), row_id = self.check(table, row, values, known), table.row_id(row)
         if cause is None:
             return signature
         if (keyring := self.keyring) is not None and table.values is not None:
