@@ -155,7 +155,7 @@ _lint() {
 
 # Check the tarball of the last commit, as Automation Hub does, with the oldest and the newest Ansible.
 _sanity() {
-  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python
+  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python skipped=()
   rm -rf "$RUN/sanity"
   mkdir -p "$work" "$cache"
   git clone . "$RUN/sanity/source" && ansible-galaxy collection build "$RUN/sanity/source" --output-path "$RUN/sanity"
@@ -166,7 +166,9 @@ _sanity() {
   done
   for python in "${PYTHONS[@]}"; do
     use "$python"
-    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}")
+    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}" "${skipped[@]}")
+    # pylint runs only once, because it takes longest. With 2.22, it also needs github.com, where the others need only a package index.
+    skipped=(--skip-test pylint)
   done
 }
 
