@@ -49,9 +49,17 @@ names:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import find_configured_hosts, leads_to_this_host, read_configured_addresses
+from ansible_collections.holdfast.sso.plugins.module_utils._addresses import (
+    find_configured_hosts,
+    leads_to_this_host,
+    read_configured_addresses,
+)
 
-SPEC = {"names": {"type": "list", "elements": "str", "required": True}, "owns_certificate": {"type": "bool", "default": False}, "may_be_down": {"type": "bool", "default": False}}
+SPEC = {
+    "names": {"type": "list", "elements": "str", "required": True},
+    "owns_certificate": {"type": "bool", "default": False},
+    "may_be_down": {"type": "bool", "default": False},
+}
 
 
 def main() -> None:

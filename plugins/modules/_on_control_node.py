@@ -40,3 +40,5 @@ EXAMPLES = r"""
       state: directory
       mode: "0700"
 """
+
+RETURN = r"""#"""

@@ -40,3 +40,5 @@ EXAMPLES = r"""
     msg: m2 is the master
   run_once: true
 """
+
+RETURN = r"""#"""

@@ -31,3 +31,5 @@ EXAMPLES = r"""
   holdfast.sso._require_lockstep:
   run_once: true
 """
+
+RETURN = r"""#"""

@@ -31,3 +31,11 @@ EXAMPLES = r"""
   holdfast.sso._start_ssod:
     state: started
 """
+
+RETURN = r"""
+ssod_log:
+  description: The last lines that C(ssod) has logged.
+  returned: failure
+  type: list
+  elements: str
+"""

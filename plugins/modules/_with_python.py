@@ -42,3 +42,5 @@ EXAMPLES = r"""
     args:
       path: /etc/ssod/tls/server.key
 """
+
+RETURN = r"""#"""

@@ -102,7 +102,8 @@ def _database_probes(source: Source) -> t.Iterator[Probe]:
     elif source.name in databases:
         yield from (_probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL") for each in databases)
     elif source.name in source.members("sso_servers"):
-        yield from (_probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL", is_required=False) for each in databases)
+        for each in databases:
+            yield _probe(each, source.host_of(each, "sso_database_member_address"), source.database_port, "PostgreSQL", is_required=False)
 
 
 def _cluster_probes(source: Source) -> t.Iterator[Probe]:

@@ -28,7 +28,8 @@
 
 - name: Revoke the certificates of the client
   ansible.builtin.command:
-    argv: [/usr/sbin/runuser, -u, "{{ hostvars[_sso_summary.asked].sso_operator | default('root') }}", --, "{{ _sso_client_ssoctl }}", servers, revoke, --yes, "-"]
+    argv: [/usr/sbin/runuser, -u, "{{ hostvars[_sso_summary.asked].sso_operator | default('root') }}", --,
+           "{{ _sso_client_ssoctl }}", servers, revoke, --yes, "-"]
     stdin: "{{ item.value }}"
   loop: "{{ _sso_client_removal.to_revoke | dict2items }}"
   loop_control:

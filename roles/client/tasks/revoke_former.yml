@@ -3,7 +3,8 @@
 # that key has the same rights.
 - name: Revoke the certificates that a removed server had as a client
   ansible.builtin.command:
-    argv: [/usr/sbin/runuser, -u, "{{ hostvars[_sso_client_asked].sso_operator | default('root') }}", --, "{{ _sso_client_ssoctl }}", servers, revoke, --yes, "-"]
+    argv: [/usr/sbin/runuser, -u, "{{ hostvars[_sso_client_asked].sso_operator | default('root') }}", --,
+           "{{ _sso_client_ssoctl }}", servers, revoke, --yes, "-"]
     stdin: "{{ item.value }}"
   loop: "{{ '_client.removal.find_former_certificates' | holdfast.sso._decide(removed=_sso_client_removed, pki_dir=_sso_client_directories.pki) | dict2items }}"
   loop_control:

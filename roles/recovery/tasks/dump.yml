@@ -49,7 +49,8 @@
         umask 077
         cd /
         {% if sso_database_engine == 'postgresql' %}
-        /usr/sbin/runuser -u postgres -- pg_dump --format=custom --port={{ __sso_dumped_postgresql.cluster.port }} {{ _sso_database }} >"$place"/{{ _sso_dump_name }}
+        /usr/sbin/runuser -u postgres -- pg_dump --format=custom --port={{ __sso_dumped_postgresql.cluster.port }} {{ _sso_database }} \
+          >"$place"/{{ _sso_dump_name }}
         {% else %}
         copy=$(/usr/sbin/runuser -u {{ _sso_user }} -- mktemp --directory /var/tmp/holdfast-dump.XXXXXX)
         trap 'rm -rf "$copy"' EXIT

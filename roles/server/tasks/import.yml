@@ -22,7 +22,8 @@
 
     - name: Import it
       ansible.builtin.shell: >-
-        /usr/sbin/runuser -u {{ sso_operator }} -- {{ _sso_ssoctl }} import - --json {{ '--dry-run' if ansible_check_mode else '' }} <{{ __sso_store.path }}/store.yml
+        /usr/sbin/runuser -u {{ sso_operator }} -- {{ _sso_ssoctl }} import - --json {{ '--dry-run' if ansible_check_mode else '' }}
+        <{{ __sso_store.path }}/store.yml
       args:
         chdir: /
       environment:

@@ -27,7 +27,8 @@ _sso_engine:
     {{ _sso_psql }} --dbname=postgres --command='ALTER DATABASE sso_recovery RENAME TO sso'
 
 _sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/postgresql&port={{ _sso_cluster.port | default('') }}&options=-c%20role%3Dssod"
-_sso_psql: "/usr/sbin/runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster.port | default('') }}"
+_sso_psql: >-
+  /usr/sbin/runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster.port | default('') }}
 _sso_recovery_locale: >-
   LOCALE 'C'{{ ' LOCALE_PROVIDER libc' if _sso_cluster.version | default(0) | int >= 15 else '' }}
 # The dump of an external database can have its tables in any schema. The servers look for them in `public`.

@@ -51,10 +51,11 @@ def signing_request(private: bytes | None = None) -> str:
     return signed.public_bytes(serialization.Encoding.PEM).decode()
 
 
-def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes: str | bool | None) -> dict[str, t.Any]:
+def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes: t.Any) -> dict[str, t.Any]:
     action = ActionModule.__new__(ActionModule)
     action._task = types.SimpleNamespace(check_mode=check)
     options = {"request": signing_request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": host_files}
+    options |= {"optional_names": [], "names_in_use": []}
     options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n", "for_ssod": False, "for_client": False} | changes
     return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 
@@ -105,7 +106,7 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
     other = rsa.generate_private_key(65537, 2048)
     kind = other.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     assert not is_complete(private=kind, certificate=issue(tmp_path, "", request=signing_request(kind))["certificate"])
-    assert issue(tmp_path, "", request=None) == {"complete": False}
+    assert issue(tmp_path, "", request=None) == {"complete": False, "dropped_names": []}
 
 
 def test_only_ssod_gets_the_mark_and_an_older_certificate_is_replaced(tmp_path: pathlib.Path) -> None:
@@ -178,3 +179,26 @@ def test_next_ca_issues_nothing_for_a_revoked_key(tmp_path: pathlib.Path, has_ex
     with pytest.raises(ca.CaError, match="was revoked"):
         issue(tmp_path, "", request=request)
     assert issue(tmp_path, "")["changed"]
+
+
+@pytest.mark.parametrize(
+    ("changes", "names"),
+    [
+        pytest.param({"optional_names": ["alias"]}, None, id="another address for ssh changes nothing"),
+        pytest.param({"names": ["DNS:s1", "new"], "optional_names": ["alias"]}, ["s1", "alias", "new"], id="an unused name goes"),
+        pytest.param({"names": ["DNS:s1", "new"], "names_in_use": ["192.0.2.1"]}, ["s1", "new", "192.0.2.1"], id="a name in use stays"),
+        pytest.param({"names": ["DNS:s1"], "names_in_use": ["192.0.2.1", "db1"]}, None, id="a host gains no name"),
+        pytest.param({"names": ["DNS:s1"], "names_in_use": ["192.0.2.1"], "trusted": "other\n"}, ["s1"], id="a foreign certificate proves nothing"),
+        pytest.param({"names": ["DNS:s2"], "host": "s2", "names_in_use": ["s1", "192.0.2.1"]}, ["s2"], id="a clone keeps nothing"),
+    ],
+)
+def test_certificate_keeps_only_its_own_names_that_are_in_use(tmp_path: pathlib.Path, changes: dict[str, t.Any], names: list[str] | None) -> None:
+    key = ca.generate_private_key_pem()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(key)
+    options = {"request": signing_request(), "trusted": (tmp_path / "ca.pem").read_text(), "names": ["DNS:s1", "192.0.2.1"]}
+    host_files = f"== 644 root root /etc/ssod/tls/server.pem\n{issue(tmp_path, '', **options)['certificate']}"
+    assert issue(tmp_path, host_files, **options | {"request": None, "names": ["DNS:s1"]})["dropped_names"] == ["192.0.2.1"]
+    result = issue(tmp_path, host_files, **options | changes)
+    found = x509.load_pem_x509_certificate(result["certificate"].encode()).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    assert ([str(each.value) for each in found] if result["changed"] else None) == names

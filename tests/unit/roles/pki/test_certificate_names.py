@@ -25,7 +25,7 @@ HOSTS: dict[str, dict[str, t.Any]] = {
 
 
 @pytest.mark.slow
-def test_a_certificate_has_the_address_for_ssh_and_the_one_for_others(tmp_path: pathlib.Path) -> None:
+def test_a_certificate_needs_the_address_for_others_and_not_the_one_for_ssh(tmp_path: pathlib.Path) -> None:
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": HOSTS}, "sso_monitoring": {"hosts": {"m1": {}}}}))
     content = "{{ {'names': _sso_certificate_names, 'reached_at': _sso_own_files.requirements.reached_at} | to_json }}"
     copy = {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}.json"}}
@@ -42,9 +42,9 @@ def test_a_certificate_has_the_address_for_ssh_and_the_one_for_others(tmp_path: 
     assert done.returncode == 0, done.stdout
     found = {name: json.loads((tmp_path / f"{name}.json").read_text()) for name in HOSTS}
     assert {name: each["names"] for name, each in found.items()} == {
-        "m1": ["DNS:m1", "192.0.2.1", "192.0.2.1"],
-        "m2": ["DNS:m2", "192.0.2.2", "198.51.100.2"],
-        "m3": ["DNS:m3", "2001:db8::3", "[2001:db8:1::3]"],
-        "db1": ["DNS:db1", "192.0.2.9", "db.example.com"],
+        "m1": ["DNS:m1", "192.0.2.1"],
+        "m2": ["DNS:m2", "198.51.100.2"],
+        "m3": ["DNS:m3", "[2001:db8:1::3]"],
+        "db1": ["DNS:db1", "db.example.com"],
     }
     assert [each["reached_at"] for each in found.values()] == [["192.0.2.1"], ["198.51.100.2"], ["[2001:db8:1::3]"], ["db.example.com"]]

@@ -19,6 +19,6 @@ NEW = "accounts.yml: 2 new accounts, 2 in all\nnext: fill in the principal for e
 @pytest.mark.parametrize(("check", "listed", "told"), [(True, NEW, True), (True, "accounts.yml: 0 new accounts, 2 in all", False), (False, NEW, False)])
 def test_check_mode_says_how_to_get_the_list(check: bool, listed: str, told: bool) -> None:
     block = next(task["block"] for task in yaml.safe_load(TASKS.read_text(encoding="utf-8")) if "block" in task)
-    (task,) = (each for each in block if "--check" in str(each.get("ansible.builtin.debug")))
+    (task,) = (each for each in block if "--check" in str(each.get("holdfast.sso._report")))
     condition = jinja2.Environment(autoescape=True).compile_expression(task["when"])
     assert condition(ansible_check_mode=check, __sso_original_listed={"stdout": listed}) is told

@@ -93,7 +93,7 @@ def test_control_node_may_change_new_hosts_and_its_own(case: str) -> None:
 def test_control_node_without_the_environments_files_is_refused(case: str) -> None:
     here, hosts, words = REFUSED[case]
     refusals = ownership.check_host_ownership(here, hosts).refusals
-    assert "nothing was changed" in refusals[0]
+    assert refusals[0].startswith("refused: ")
     assert [word for word in words if word not in "\n".join(refusals)] == []
 
 

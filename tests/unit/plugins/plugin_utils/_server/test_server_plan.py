@@ -29,7 +29,8 @@ UNIT = {"is_active": True, "is_enabled": True, "needs_daemon_reload": False, "st
 def state(signed: bool = True, schema_fits: bool | None = True, **host: t.Any) -> dict[str, t.Any]:
     """A server that needs nothing, unless the arguments say otherwise."""
     files = {"/ssod.toml": {"permissions": "0640 root ssod", "sha256": hashlib.sha256(b"text").hexdigest()}, "/key.cred": {}}
-    found = {"builds": {BUILD: "ab"}, "current": BUILD, "rights_check": "on", "accounts": {"ssod": [], "root": ["sso-admins"]}, "files": files, "unit": UNIT}
+    accounts = {"ssod": ["ssod"], "root": ["sso-admins"]}
+    found = {"builds": {BUILD: "ab"}, "current": BUILD, "rights_check": "on", "accounts": accounts, "files": files, "unit": UNIT}
     status = {"server": {"key_id": "k1"}, "rights": {"checked": True}, "environment": {"master": "m1"}, "servers": [ENROLMENT | {"signed": signed}]}
     return status | {"database": {"schema_fits": schema_fits}, "host": found | {"platform": PLATFORM} | host}
 
@@ -46,7 +47,8 @@ def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.A
         (state(schema_fits=False), ["version/migrate"]),
         (state(schema_fits=None), ["version/migrate"]),
         (state(signed=False), ["enrol/here"]),
-        (state(accounts={"ssod": [], "root": []}), ["install/user"]),
+        (state(accounts={"ssod": ["ssod"], "root": []}), ["install/user"]),
+        (state(accounts={"ssod": ["users"], "root": ["sso-admins"]}), ["install/user"]),
         (state(unit=UNIT | {"is_enabled": False}), ["run/start"]),
         (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}}), ["install/packages"]),
         (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}, "pythons": ["3.9", "3.13"]}), []),

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Our playbooks and roles in a team's own playbook, with its tags, its strategy and its `-e`. No test connects to a host."""
+
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import typing as t
+
+import pytest
+
+PROJECT = pathlib.Path(__file__).resolve().parents[3]
+INVENTORY = "[sso_servers]\nm1\nm2\n[sso_cluster]\nm1\nm2\n[sso_database]\nm1\n[sso_clients]\nweb1\n"
+
+
+def run(folder: pathlib.Path, plays: list[dict[str, t.Any]], *arguments: str, **settings: str) -> tuple[int, str]:
+    (folder / "hosts").write_text(INVENTORY)
+    (folder / "own.json").write_text(json.dumps(plays))
+    environment = os.environ | {"HOME": str(folder), "ANSIBLE_SSH_EXECUTABLE": "/bin/false"} | settings
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts", "own.json", *arguments]
+    done = subprocess.run(command, cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def play(*tasks: dict[str, t.Any], **keywords: t.Any) -> dict[str, t.Any]:
+    return {"hosts": "m1", "gather_facts": False, "tasks": tasks, **keywords}
+
+
+@pytest.mark.slow
+def test_no_task_of_our_playbooks_runs_under_another_tag(tmp_path: pathlib.Path) -> None:
+    imports = [{"import_playbook": f"holdfast.sso.{path.stem}", "tags": "sso"} for path in PROJECT.glob("playbooks/*.yml")]
+    code, printed = run(tmp_path, [*imports, play({"debug": {}}, tags="web")], "--tags", "web")
+    assert (code, [line.split()[1] for line in printed.splitlines() if line.startswith("TASK")]) == (0, ["[debug]"]), printed
+
+
+@pytest.mark.slow
+def test_our_roles_do_nothing_under_another_tag(tmp_path: pathlib.Path) -> None:
+    roles = [f"holdfast.sso.{path.parts[-3]}" for path in PROJECT.glob("roles/*/tasks/main.yml") if path.parts[-3] != "password"]
+    code, printed = run(tmp_path, [play(roles=roles, tags="sso")], "--tags", "web")
+    assert (code, printed.count("TASK [")) == (0, printed.count("Validating arguments")), printed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("keywords", "cause"), [({"serial": 1}, "without `serial`"), ({"strategy": "free"}, "add `strategy: linear`")])
+def test_role_refuses_in_its_first_task_if_the_hosts_do_not_run_together(tmp_path: pathlib.Path, keywords: dict[str, t.Any], cause: str) -> None:
+    code, printed = run(tmp_path, [play(hosts="sso_servers", roles=["holdfast.sso.server"], **keywords)])
+    assert code == 2 and cause in printed and "included:" not in printed, printed
+
+
+@pytest.mark.parametrize("shows_ok_hosts", ["true", "false"])
+def test_report_is_shown_once(tmp_path: pathlib.Path, shows_ok_hosts: str) -> None:
+    code, printed = run(tmp_path, [play({"holdfast.sso._report": {"msg": "master m1\nepoch 7"}})], ANSIBLE_DISPLAY_OK_HOSTS=shows_ok_hosts)
+    assert (code, [line.strip(' "') for line in printed.splitlines() if "epoch 7" in line]) == (0, ["epoch 7"]), printed
+
+
+def test_extra_variables_do_not_reach_a_task_on_the_control_node(tmp_path: pathlib.Path) -> None:
+    task = {"holdfast.sso._on_control_node": {"module": "ansible.builtin.copy", "args": {"content": "here", "dest": f"{tmp_path}/made"}}}
+    extra = "ansible_connection=ssh ansible_become=true ansible_become_exe=/bin/false ansible_python_interpreter=/bin/false ansible_remote_tmp=/proc/none"
+    code, printed = run(tmp_path, [play(task)], "-e", extra)
+    assert code == 0 and (tmp_path / "made").read_text() == "here", printed
+
+
+def test_extra_variables_do_not_replace_the_python_that_a_task_needs(tmp_path: pathlib.Path) -> None:
+    task = {"holdfast.sso._with_python": {"python": sys.executable, "module": "ansible.builtin.ping", "args": {}}}
+    code, printed = run(tmp_path, [play(task)], "-e", "ansible_connection=local ansible_python_interpreter=/bin/false")
+    assert code == 0, printed
