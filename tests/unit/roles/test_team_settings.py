@@ -42,7 +42,7 @@ def test_no_task_of_our_playbooks_runs_under_another_tag(tmp_path: pathlib.Path)
 @pytest.mark.slow
 def test_our_roles_do_nothing_under_another_tag(tmp_path: pathlib.Path) -> None:
     roles = [f"holdfast.sso.{path.parts[-3]}" for path in PROJECT.glob("roles/*/tasks/main.yml") if path.parts[-3] != "password"]
-    code, printed = run(tmp_path, [play(roles=roles, tags="sso")], "--tags", "web")
+    code, printed = run(tmp_path, [play(roles=roles, tags="sso", vars={"sso_database_address": "192.0.2.40/24"})], "--tags", "web")
     assert (code, printed.count("TASK [")) == (0, printed.count("Validating arguments")), printed
 
 
