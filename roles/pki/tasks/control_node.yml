@@ -1,10 +1,6 @@
 ---
 # Run this on all hosts of the environment before anything is changed. It checks whether this control node has the files of the hosts'
 # environment, and can keep new ones. Then it locks out other runs.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Refuse variables that YAML has changed, and names of hosts that cannot be in a certificate
   holdfast.sso.role_variables:
     hosts: "{{ ansible_play_hosts_all }}"

@@ -1,9 +1,5 @@
 ---
 # Runs on all hosts of the environment before anything is changed. A host that does not answer is left out of the rest of the run.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Check which hosts answer, their ports, and the state of their servers
   holdfast.sso.host_state:
     read: "{{ _sso_state_to_read | combine(_sso_database_to_read, {'is_database_host': 'sso_database' in group_names}) }}"
