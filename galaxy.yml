@@ -37,5 +37,6 @@ build_ignore:
   # Of the tests, only tests/sanity/ignore-*.txt is published. `ansible-test sanity` needs these files.
   - tests/*.py
   - tests/hosts
+  - tests/monitoring
   - tests/project
   - tests/unit
