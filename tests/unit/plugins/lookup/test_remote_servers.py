@@ -65,7 +65,7 @@ class Site:
                 asked.append(name)
                 self.send_response(status)
                 self.end_headers()
-                self.wfile.write(json.dumps({"detail": f"{name} says {status}", "properties": {"server": name}}).encode())
+                self.wfile.write(json.dumps({"detail": f"{name} says {status}", "properties": {"server": name}, "masked": []}).encode())
 
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.root / "ca.pem")
         context.verify_mode = ssl.CERT_REQUIRED
