@@ -55,7 +55,7 @@ def _database_problems(database: DatabaseConfig) -> Iterator[str]:
 def _become(name: str) -> None:
     """Root could read a key, or open a port, that ssod cannot."""
     user = pwd.getpwnam(name)
-    os.environ["HOME"] = user.pw_dir  # libpq looks for files there
+    os.putenv("HOME", user.pw_dir)  # libpq looks for files there
     os.chdir("/")
     os.initgroups(name, user.pw_gid)
     os.setgid(user.pw_gid)

@@ -45,7 +45,7 @@ def load_config(file: Path) -> Config:
         raise UsageError(
             f"{file} is refused",
             conditions=refusal.conditions,
-            next_step="docs/reference/configuration.md describes every key; nothing was changed",
+            next_step="docs/reference/configuration.md describes every key; the command had no effect",
         ) from None
     except OSError as error:
         raise unreadable_file_error(file, error) from None

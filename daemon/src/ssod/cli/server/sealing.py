@@ -93,7 +93,7 @@ def _find_systemd_creds() -> str:
     program = shutil.which(SYSTEMD_CREDS_PROGRAM)
     if program is None:
         raise UsageError(
-            f"{SYSTEMD_CREDS_PROGRAM} is not installed; nothing was changed",
+            f"{SYSTEMD_CREDS_PROGRAM} is not installed; the command had no effect",
             next_step='install systemd 250 or newer; without systemd, as in a container, set [sealing] provider = "file"',
         )
     return program
@@ -110,7 +110,7 @@ def _encrypt_with_systemd_creds(program: str, name: str, with_key: SystemdCredsK
     if process.returncode != 0:
         # Showing systemd-creds' error output is safe: it names keys and devices, but never quotes its input, which is the secret.
         raise UsageError(
-            f"{SYSTEMD_CREDS_PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); nothing was changed",
+            f"{SYSTEMD_CREDS_PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); the command had no effect",
             conditions=process.stderr.decode(errors="replace").splitlines(),
             next_step=f"check that `{SYSTEMD_CREDS_PROGRAM} setup` works on this host; for a TPM2, that `{SYSTEMD_CREDS_PROGRAM} has-tpm2` finds one",
         )
@@ -143,7 +143,7 @@ def _install_credential_file(temporary: Path, output: Path, move: Callable[[Path
     except FileExistsError:
         raise _sealing_key_exists_error(output) from None
     except OSError as error:
-        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
+        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="the command had no effect") from None
 
 
 def _link_without_replacing(temporary: Path, output: Path) -> None:
@@ -154,6 +154,6 @@ def _link_without_replacing(temporary: Path, output: Path) -> None:
 
 def _sealing_key_exists_error(output: Path) -> UsageError:
     return UsageError(
-        f"{output} exists already, and nothing was changed: without it this host's sealed copy could not be opened",
+        f"{output} exists already, and the command had no effect: without it this host's sealed copy could not be opened",
         next_step="keep it; only if nothing was sealed with it, move it away first",
     )
