@@ -17,7 +17,7 @@ BASE = (
 )
 # The packages of each layer, in the order in which layers are stacked. A layer may depend on any earlier layer in this list.
 LAYERS: dict[str, tuple[str, ...]] = {
-    "postgresql": ("postgresql", "python3-psycopg2", "python3-cryptography"),
+    "postgresql": ("postgresql", "python3-cryptography"),
     # Everything that a cluster member needs, so that roles install nothing during a test. The only fence agent is the one for redfish.py,
     # because all agents together need 1.8 GB of cloud libraries on Debian 13. ocf-tester needs libxml2-utils.
     "pacemaker": (

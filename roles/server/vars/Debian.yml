@@ -8,7 +8,7 @@ _sso_os_defaults:
   ssoctl_links: [/usr/local/bin/ssoctl]
   rclone_packages: [rclone]
   postgresql_server: postgresql
-  postgresql_packages: [python3-psycopg2, python3-cryptography]
+  postgresql_packages: [python3-cryptography]
   # Prints the version of postgresql_server. A clean host has no package lists yet, and this must change nothing.
   postgresql_version_command: |
     candidate() { LC_ALL=C apt-cache "$@" policy postgresql | sed -n 's/^ *Candidate: *\([0-9]\+\).*/\1/p'; }

@@ -9,7 +9,7 @@ _sso_os_defaults:
   ssoctl_links: [/usr/local/bin/ssoctl, /usr/bin/ssoctl]
   rclone_packages: []
   postgresql_server: postgresql-server
-  postgresql_packages: [python3-psycopg2, python3-cryptography]
+  postgresql_packages: [python3-cryptography]
   postgresql_version_command: echo 16
 _sso_os_releases:
   "9":

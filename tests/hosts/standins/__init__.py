@@ -12,7 +12,7 @@ LAYERS = ("ubuntu", "el9", "el10")
 # The programs from conda-forge that a layer has, by their directory. cryptography is as old as in EL 9.
 CONDA_PACKAGES = {
     "el9": {
-        "/usr/lib/standin/python3.9": ("python=3.9", "cryptography=36", "psycopg2"),
+        "/usr/lib/standin/python3.9": ("python=3.9", "cryptography=36"),
         "/usr/lib/standin/python3.12": ("python=3.12",),
         "/usr/lib/standin/postgresql": ("postgresql=16",),
     },

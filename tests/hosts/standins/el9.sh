@@ -24,11 +24,9 @@ package "el9 el10" standin-release 1 'Provides: /bin/sh'
 link $lib/python3.12/bin/python3.12 /usr/bin
 package "el9 el10" python3.12 3.12
 mkdir $site/packages
-for name in cryptography psycopg2; do
-  mv $site/site-packages/$name $site/packages
-  link $site/packages/$name $site/site-packages
-  package "el9 el10" python3-$name 1
-done
+mv $site/site-packages/cryptography $site/packages
+link $site/packages/cryptography $site/site-packages
+package "el9 el10" python3-cryptography 1
 
 # Red Hat's Python has this function. That of conda-forge is built for an older glibc.
 cat >$site/sitecustomize.py <<'EOT'
