@@ -13,10 +13,13 @@
       until: _sso_failover.errors is falsy
       retries: "{{ sso_cluster_promotion_timeout | int // 2 }}"
       delay: 2
-      failed_when: false  # the next task reports what is missing
+      failed_when: false  # the report names what is missing
 
-    - name: Refuse to report success unless every member could take over
+    - name: Warn of the obstacles that do not fail the run
       holdfast.sso.refuse:
-        heading: the hosts are configured, but not every member could take over
-        reasons: "{{ _sso_failover.errors }}"
+        reasons: []
         warnings: "{{ _sso_failover.warnings }}"
+
+    - name: Record what prevents a takeover, with which the report of site.yml fails
+      ansible.builtin.set_fact:
+        _sso_failover_errors: "{{ _sso_failover.errors }}"
