@@ -39,3 +39,5 @@ EXAMPLES = r"""
   holdfast.sso._cluster_fencing:
     xml_variable: _sso_fencing_xml
 """
+
+RETURN = r"""#"""

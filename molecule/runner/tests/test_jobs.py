@@ -42,7 +42,7 @@ def test_a_job_cannot_write_to_its_project_and_gets_no_package(jobs: Jobs) -> No
 )
 def test_first_site_is_refused_without_a_lasting_encrypted_place(env: Environment, jobs: Jobs, options: dict[str, str | bool], reason: str) -> None:
     run = jobs.run("site", succeeds=False, **options)
-    assert "refused, and nothing was changed" in run.text and reason in run.text
+    assert "refused" in run.text and reason in run.text
     assert (run.changed, list(jobs.volume.iterdir())) == (0, [])
     assert [env.ssh(host, "ls -d /opt/ssod /etc/ssod /etc/postgresql/tls 2>/dev/null", check=False) for host in env.servers] == ["", ""]
 

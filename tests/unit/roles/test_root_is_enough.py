@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The roles need only root: no task becomes another user, or expects the cluster's programs on root's PATH."""
+"""The roles need only root: no task becomes another user, expects /usr/sbin on root's PATH, or overrides how Ansible connects."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # A program of /usr/sbin with an option, unless a message points to it.
-WITHOUT_PATH = re.compile(r"(?<![/\w-])(?<!see )(runuser|cibadmin|crm_\w+|stonith_admin|attrd_updater|corosync(?!-qnetd)[\w-]*)(', '| )-")
+WITHOUT_PATH = re.compile(r"(?<![/\w-])(?<!see )(runuser|semodule|cibadmin|crm_\w+|stonith_admin|attrd_updater|corosync(?!-qnetd)[\w-]*)(', '| )-")
 
 
 def flatten(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.Any]]:
@@ -38,5 +38,19 @@ def test_no_task_becomes_another_user() -> None:
     assert [task["name"] for task in read_tasks("*") if "become_user" in task or "ansible_become_user" in task.get("vars", {})] == []
 
 
-def test_programs_of_the_cluster_and_the_database_have_their_full_path() -> None:
-    assert [task["name"] for task in (*read_tasks("cluster*"), *read_tasks("database*")) if WITHOUT_PATH.search(commands_of(task))] == []
+def test_programs_of_sbin_have_their_full_path() -> None:
+    assert [task["name"] for task in read_tasks("*") if WITHOUT_PATH.search(commands_of(task))] == []
+
+
+def test_no_task_depends_on_a_connection_variable() -> None:
+    """The user's `-e` would win. The actions _on_control_node and _with_python need no variable."""
+    names = {"ansible_become", "ansible_connection", "ansible_python_interpreter", "ansible_remote_tmp"}
+    assert [task["name"] for task in read_tasks("*") if names & task.get("vars", {}).keys() or "localhost" in str(task.get("delegate_to"))] == []
+
+
+def test_the_control_node_needs_no_program_of_linux() -> None:
+    """Many control nodes run macOS. So a command there must be Python, or the user's own program."""
+    calls = [task["holdfast.sso._on_control_node"] for task in read_tasks("*") if "holdfast.sso._on_control_node" in task]
+    commands = [str(call["args"]["argv"]) for call in calls if call["module"] == "ansible.builtin.command"]
+    assert commands and [each for each in commands if not each.lstrip("['").startswith("{{")] == []
+    assert [task["name"] for task in read_tasks("*") if "ansible.builtin.pipe" in str(task)] == []

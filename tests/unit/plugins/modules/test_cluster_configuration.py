@@ -18,7 +18,7 @@ import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib
 from ansible_collections.holdfast.sso.plugins.modules import cluster_configuration as module
-from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, Outcome
+from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, Outcome, without_hidden_values
 
 CANARY = "canary-fence-password"
 # Answers of `cibadmin --query` on Debian 12 and on Debian 13, with an external database cluster.
@@ -309,13 +309,14 @@ def runner() -> t.Callable[..., Outcome]:
         stdout = io.StringIO()
         exit_code = -1
         arguments = {"_ansible_check_mode": check, "_ansible_diff": True, **INVOCATION, **options}
-        with patch_module_args(arguments), contextlib.redirect_stdout(stdout):
+        with without_hidden_values(), patch_module_args(arguments), contextlib.redirect_stdout(stdout):
             try:
                 module.main()
             except SystemExit as ending:
                 exit_code = int(ending.code or 0)
-        assert CANARY not in stdout.getvalue()
-        return Outcome(stdout.getvalue(), exit_code)
+        outcome = Outcome(stdout.getvalue(), exit_code)
+        assert CANARY not in outcome.output
+        return outcome
 
     return run
 

@@ -33,7 +33,7 @@ def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **va
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", str(directory / "hosts.json"), str(directory / "play.json")]
     done = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
     assert done.returncode in (0, 2), done.stderr
-    assert (done.returncode == 2) == ("nothing was changed" in done.stdout), done.stdout
+    assert (done.returncode == 2) == ('"msg": "refused"' in done.stdout), done.stdout
     return " ".join(done.stdout.split()) if done.returncode else ""
 
 
