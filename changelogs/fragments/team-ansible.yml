@@ -3,6 +3,9 @@ bugfixes:
   - >-
     site.yml - an ssh alias in ``ansible_host`` no longer replaces the addresses of a running environment, after which no server encrypted.
     A run now tests a new address from each host that needs it, and otherwise refuses before any change.
+  - >-
+    site.yml - refuse a ``sso_port``, ``sso_listen`` or ``sso_database_listen`` with which a service would no longer be reached at its address.
+    The run fails if its restarts leave a server detached.
   - pki - a certificate keeps a name while the name leads to its host, or a server uses it.
   - server - a new ``ssod.toml`` is tried before it replaces the present one. If ``ssod`` does not start, the task shows what it has logged.
   - >-

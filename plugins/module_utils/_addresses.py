@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import os
 import socket
 import ssl
@@ -32,6 +33,38 @@ class AddressChange(t.NamedTuple):
     is_required: bool = False  # this host cannot work without it, so it must work even if the old address does not
     listens_later: bool = False  # the run itself makes the service listen there
     exists_later: bool = False  # the run itself creates the address or opens its firewall, so only the name can be checked
+
+
+class Listener(t.NamedTuple):
+    """Where a service of this host would listen, and the `address` at which it must be reached. Neither has a port."""
+
+    variable: str  # the one that names the `hosts`
+    hosts: t.Sequence[str]
+    address: str
+    has_remote_users: bool
+
+
+def find_listener_problem(listener: Listener) -> str:
+    """Why the service could not be reached at its address, or an empty text. Behind NAT, the address is not this host's, and passes."""
+    if "*" in listener.hosts or "::" in listener.hosts:
+        return ""
+    bound = {address[0] for host in listener.hosts for _family, address in _resolve(host)}
+    wanted = {address[0] for _family, address in _resolve(listener.address) if leads_to_this_host(address[0])}
+    usable = bound
+    # Debian maps a host's own name to 127.0.1.1. With an address such as localhost, the other hosts use a tunnel.
+    if listener.has_remote_users and listener.address not in ("localhost", *filter(_is_loopback, wanted)):
+        usable, wanted = ({each for each in addresses if not _is_loopback(each)} for addresses in (bound, wanted))
+    is_covered = any(each in bound or (":" not in each and "0.0.0.0" in bound) for each in wanted)  # noqa: S104
+    if usable and (is_covered or not wanted):
+        return ""
+    return (
+        f"{listener.variable} means {', '.join(sorted(bound)) or 'no address'} there, so nobody would reach the service at {listener.address}."
+        f" Next: write the host's IP address into {listener.variable}, or remove the variable"
+    )
+
+
+def _is_loopback(address: str) -> bool:
+    return ipaddress.ip_address(address).is_loopback
 
 
 def find_problem(change: AddressChange, ca_file: str | None) -> str:

@@ -21,7 +21,12 @@ options:
     description: The addresses. C(AddressChange) in C(module_utils/_addresses.py) describes the keys.
     type: list
     elements: dict
-    required: true
+    default: []
+  listeners:
+    description: Where services of this host would listen. C(Listener) in the same file describes the keys.
+    type: list
+    elements: dict
+    default: []
   may_be_down:
     description: Whether a host that does not answer is a normal result. The task then returns only C(reachable=false) and a message.
     type: bool
@@ -48,10 +53,20 @@ problems:
 from concurrent.futures import ThreadPoolExecutor
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import AddressChange, find_ca_file, find_problem
+from ansible_collections.holdfast.sso.plugins.module_utils._addresses import (
+    AddressChange,
+    Listener,
+    find_ca_file,
+    find_listener_problem,
+    find_problem,
+)
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import MAX_PARALLEL_PROBES
 
-SPEC = {"changes": {"type": "list", "elements": "dict", "required": True}, "may_be_down": {"type": "bool", "default": False}}
+SPEC = {
+    "changes": {"type": "list", "elements": "dict", "default": []},
+    "listeners": {"type": "list", "elements": "dict", "default": []},
+    "may_be_down": {"type": "bool", "default": False},
+}
 
 
 def describe(change: AddressChange, problem: str) -> str:
@@ -67,7 +82,9 @@ def main() -> None:
     changes, ca_file = [AddressChange(**each) for each in module.params["changes"]], find_ca_file()
     with ThreadPoolExecutor(MAX_PARALLEL_PROBES) as pool:
         results = list(pool.map(lambda change: (change, find_problem(change, ca_file)), changes))
-    module.exit_json(changed=False, problems=[describe(change, problem) for change, problem in results if problem])
+    problems = [describe(change, problem) for change, problem in results if problem]
+    problems += filter(None, (find_listener_problem(Listener(**each)) for each in module.params["listeners"]))
+    module.exit_json(changed=False, problems=problems)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import base64
 import shlex
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
@@ -36,7 +37,8 @@ class ShellAction(ActionBase):
         if self._connection.is_pipelining_enabled():
             done = self._low_level_execute_command(shell, in_data=script.encode())
         else:
-            done = self._low_level_execute_command(f"{shell} -c {shlex.quote(script)}")
+            # `sudo -i` would remove the line breaks of an argument, and expand its variables.
+            done = self._low_level_execute_command(f"echo {base64.b64encode(script.encode()).decode()} | base64 -d | {shell}")
         before, beginning, output = done["stdout"].replace("\r\n", "\n").partition(BEGINNING)
         if done["rc"] != 0 or not beginning:
             raise AnsibleActionFail(f"the shell has failed: {done['stderr'].strip() or before.strip()}")

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import AddressChange
+from ansible_collections.holdfast.sso.plugins.module_utils._addresses import AddressChange, Listener
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import split_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups
 
@@ -19,7 +19,7 @@ SERVER_USERS = ("sso_servers", "sso_monitoring", "sso_clients")
 
 
 def plan_proofs(*, hosts: t.Sequence[str], groups: Groups, hostvars: t.Mapping[str, Fields], is_restoring: bool) -> list[dict[str, t.Any]]:
-    """Each `host` that would get new addresses, with its `changes`. It may be one that --limit leaves out.
+    """Each `host` that would get new addresses, with its `changes` and `listeners`. It may be one that --limit leaves out.
 
     roles/server/tasks/check/host.yml has recorded `_sso_addresses`, `_sso_checked` and `_sso_is_listed` for the `hosts` of the run.
     """
@@ -36,7 +36,18 @@ def plan_proofs(*, hosts: t.Sequence[str], groups: Groups, hostvars: t.Mapping[s
                 # Behind NAT, a host may not reach its own address.
                 exists_later = change.exists_later or source == name
                 own.append(change._replace(is_required=variables["_sso_is_listed"] and source in groups["sso_servers"], exists_later=exists_later))
-    return [{"host": name, "changes": [each._asdict() for each in own]} for name, own in changes.items() if own]
+    # A single server may listen only on localhost.
+    listeners = {name: _new_listeners(each["_sso_addresses"]) for name, each in seen.items() if name in groups.get("sso_servers", ()) and len(changes) > 1}
+    proofs = [{"host": name, "changes": [each._asdict() for each in own], "listeners": listeners.get(name, [])} for name, own in changes.items()]
+    return [each for each in proofs if each["changes"] or each["listeners"]]
+
+
+def port_errors(*, name: str, present: Fields, wanted: Fields) -> list[str]:
+    """A server that is reached at the port on which it listens cannot move only its listener. Behind NAT, the two ports may differ."""
+    old, old_listener, new, new_listener = (split_address(each.get(key))[1] for each in (present, wanted) for key in ("address", "listen"))
+    if old and old == old_listener == new != new_listener:
+        return [f"{name} would listen on port {new_listener}, but its sso_address is still {wanted['address']}: write the new port there too"]
+    return []
 
 
 def list_problems(*, results: t.Sequence[Fields]) -> list[str]:
@@ -47,6 +58,15 @@ def list_problems(*, results: t.Sequence[Fields]) -> list[str]:
 def compare_server_lists(*, old: t.Mapping[str, str], new: t.Mapping[str, str]) -> list[dict[str, t.Any]]:
     """The changes for a client or a Prometheus. Both lists have the address for each name of a server."""
     return [AddressChange(old[name], address, name)._asdict() for name, address in new.items() if old.get(name, address) != address]
+
+
+def _new_listeners(addresses: Fields) -> list[dict[str, t.Any]]:
+    present, wanted = addresses["present"], addresses["wanted"]
+    host, address = split_address(wanted["listen"])[0], split_address(wanted["address"])[0]
+    is_everywhere = host == "::" or (host == "0.0.0.0" and ":" not in address)  # noqa: S104
+    if not host or is_everywhere or all(present.get(key) == wanted[key] for key in ("address", "listen")):
+        return []
+    return [Listener("sso_listen", [host], address, has_remote_users=True)._asdict()]
 
 
 def _server_change(name: str, variables: Fields) -> AddressChange | None:

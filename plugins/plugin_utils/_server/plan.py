@@ -24,7 +24,7 @@ HostState = t.Mapping[str, t.Any]  # the result of the module host_state
 Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`
 
 # These have tasks that run once, on the first host. So if one host needs such a step, all hosts take it.
-SHARED_STEPS = {"install/firewall", "configure/server_keys", "version/migrate", "version/refuse_migration", "run/restart", "enrol/find_signer"}
+SHARED_STEPS = {"install/firewall", "configure/server_keys", "version/migrate", "version/refuse_migration", "run/restart", "run/confirm", "enrol/find_signer"}
 # These do nothing if no server can be asked, as in a new environment.
 SIGNER_STEPS = {"enrol/find_signer", "rights/first_start", "enrol/elsewhere"}
 # These only write files. They need no SSO database, and leave a running ssod alone.
@@ -126,6 +126,8 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
     }
     is_changed = changes_unit or not is_current or not wanted.keeps_certificate or "install/venv" in wanted.installation["steps"]
     may_be_outdated = is_changed or any(preparation.values()) or unit["needs_daemon_reload"] or bool(unit["stale"])
+    # systemd restarts a failed ssod as soon as a step repairs the cause, perhaps before the other steps.
+    may_restart = may_be_outdated and (unit["is_active"] or not wanted.installation["is_new"])
     enrols = wanted.enrolment is not None
     needs_signer = enrols and not can_sign(wanted.state)
     steps = {
@@ -138,11 +140,11 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
         "version/refuse_migration": wanted.is_added,
         "version/switch": not unit["is_active"] and not is_current,
         "run/start": not (unit["is_active"] and unit["is_enabled"]),
-        # systemd restarts a failed ssod as soon as a step repairs the cause, perhaps before the other steps.
-        "run/restart": may_be_outdated and (unit["is_active"] or not wanted.installation["is_new"]),
+        "run/restart": may_restart,
         "enrol/find_signer": needs_signer,
         "enrol/elsewhere": needs_signer,
         "enrol/here": enrols and (may_be_outdated or not _is_enrolled(wanted.state, wanted.enrolment or {})),
+        "run/confirm": may_restart,
         # The previous version stays.
         "version/prune": len(host["builds"].keys() - {wanted.installation["wheels"]["directory"]}) > 1,
         "sealing/remove_old_key": wanted.old_sealing_files and not wanted.check_mode,

@@ -43,6 +43,7 @@
           - enrol/find_signer         # if this server has no keyring
           - enrol/elsewhere           # if this server has no keyring, and another one has
           - enrol/here                # if the enrolment differs, or anything above has changed
+          - run/confirm               # after restarts: every server must reach the master again
           - version/prune             # if the host has more than two versions
           - sealing/remove_old_key    # if another kind of sealing has left its key
       ansible.builtin.include_tasks:

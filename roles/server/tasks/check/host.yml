@@ -21,4 +21,6 @@
            page_listen=sso_page_listen, local_api_listen=sso_local_api_listen, cache_max_age=sso_sealed_cache_max_age,
            offline_max_age=sso_offline_max_age, sealing_provider=sso_sealing_provider, token_module=sso_sealing_token_module | default(''),
            token_label=sso_sealing_token_label | default(''), rclone_config=_sso_rclone_source if _sso_snapshot_remotes else '')
+         + '_preflight.addresses.port_errors' | holdfast.sso._decide(
+             name=inventory_hostname, present=_sso_found_host.addresses | default({}), wanted=_sso_wanted_addresses)
          if _sso_is_server and 'user' in _sso_found_host.platform else [] }}

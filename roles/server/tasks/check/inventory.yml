@@ -6,6 +6,7 @@
   holdfast.sso._address_proof:
     may_be_down: true
     changes: "{{ _sso_source_host.changes }}"
+    listeners: "{{ _sso_source_host.listeners }}"
   delegate_to: "{{ _sso_source_host.host }}"
   loop: >-
     {{ '_preflight.addresses.plan_proofs' | holdfast.sso._decide(
@@ -17,6 +18,8 @@
   run_once: true
   timeout: 120
   register: __sso_address_proofs
+  # One broken client must not stop a fleet. It tests the address again before it uses it.
+  failed_when: __sso_address_proofs is failed and _sso_source_host.host in groups['sso_servers']
 
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   holdfast.sso.refuse:

@@ -85,3 +85,20 @@ def test_name_is_in_use_only_while_it_leads_somewhere(places: dict[str, str]) ->
 def test_server_that_is_down_may_use_any_name() -> None:
     assert collect_names_in_use(dropped=["old"], results=[{"names": []}]) == []
     assert collect_names_in_use(dropped=["old"], results=[{"names": []}, {"reachable": False}]) == ["old"]
+
+
+@pytest.mark.parametrize(
+    ("hosts", "address", "has_remote_users", "works"),
+    [
+        (["127.0.0.1", "127.0.1.1"], "203.0.113.77", True, False),
+        (["127.0.1.1"], "127.0.257", True, False),  # like a name, this resolves to 127.0.1.1
+        (["127.0.1.1"], "127.0.257", False, True),
+        (["127.0.0.1"], "127.0.1.1", False, False),
+        (["127.0.0.1"], "127.0.0.1", True, True),
+        (["0.0.0.0"], "127.0.1.1", False, True),
+        (["192.0.2.1"], "203.0.113.77", True, True),
+        (["m1..alias"], "203.0.113.77", True, False),
+    ],
+)
+def test_listener_must_cover_the_address(hosts: list[str], address: str, has_remote_users: bool, works: bool) -> None:
+    assert (addresses.find_listener_problem(addresses.Listener("sso_listen", hosts, address, has_remote_users)) == "") is works

@@ -11,7 +11,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._monitoring import list_address_changes, list_targets
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import plan_proofs
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import plan_proofs, port_errors
 
 GROUPS = {"sso_servers": ["m1", "s1"], "sso_database": ["db1"], "sso_clients": ["web1"]}
 PRESENT = {"address": "192.0.2.1:7443", "listen": "0.0.0.0:7443", "database": "192.0.2.9:5432"}
@@ -53,3 +53,14 @@ def test_prometheus_proves_only_the_addresses_that_change() -> None:
     present = json.dumps(list_targets(servers=["m1", "m2"], hostvars={"m1": {}, "m2": {}}, environment="e"))
     changes = list_address_changes(present=present, servers=["m1", "m2", "s1"], hostvars={"m1": {"ansible_host": "alias"}, "m2": {}, "s1": {}})
     assert [(each["server"], each["old"], each["new"]) for each in changes] == [("m1", "m1:7443", "alias:7443")]
+
+
+def test_server_checks_its_own_new_listener() -> None:
+    assert list(plan({"listen": "m1:7443"})) == ["m1"]
+
+
+def test_listener_cannot_leave_the_port_of_the_address() -> None:
+    moved = PRESENT | {"listen": "0.0.0.0:8443"}
+    assert "write the new port there too" in port_errors(name="m1", present=PRESENT, wanted=moved)[0]
+    assert port_errors(name="m1", present=PRESENT, wanted=moved | {"address": "192.0.2.1:8443"}) == []
+    assert port_errors(name="m1", present=moved, wanted=moved) == port_errors(name="m1", present={}, wanted=moved) == []

@@ -53,8 +53,8 @@ def plans(found: dict[str, t.Any], content: str = "text") -> tuple[dict[str, t.A
         (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}}), ["install/packages"]),
         (state(platform=PLATFORM | {"os": {"python_packages": ["python3.13"]}, "pythons": ["3.9", "3.13"]}), []),
         # Runs that were interrupted: during the installation, and between the configuration and the restart.
-        (state(builds={BUILD: ""}), ["install/venv", "version/migrate", "run/restart", "enrol/here"]),
-        (state(unit=UNIT | {"stale": ["start"]}), ["version/migrate", "run/restart", "enrol/here"]),
+        (state(builds={BUILD: ""}), ["install/venv", "version/migrate", "run/restart", "enrol/here", "run/confirm"]),
+        (state(unit=UNIT | {"stale": ["start"]}), ["version/migrate", "run/restart", "enrol/here", "run/confirm"]),
         (state(builds={BUILD: "ab", "previous one": "1", "old one": "2"}), ["version/prune"]),
     ],
 )
@@ -75,13 +75,13 @@ def test_changed_configuration_is_written_and_needs_a_restart() -> None:
 
 def test_failing_server_is_checked_again_because_it_may_start_before_its_new_configuration_is_written() -> None:
     plan = plans(state(unit=UNIT | {"is_active": False}), "other text")[1]
-    assert plan["steps"] == ["configure/files", "version/migrate", "run/start", "run/restart", "enrol/here"]
+    assert plan["steps"] == ["configure/files", "version/migrate", "run/start", "run/restart", "enrol/here", "run/confirm"]
 
 
 def test_new_version_gets_its_own_configuration_and_is_tested_first() -> None:
     plan = plans(state(current="0.1.0"))[1]
     assert [each["dest"] for each in plan["files"]] == ["/ssod.toml.next"]
-    assert plan["steps"] == ["configure/files", "version/check", "version/migrate", "run/restart", "enrol/here"]
+    assert plan["steps"] == ["configure/files", "version/check", "version/migrate", "run/restart", "enrol/here", "run/confirm"]
 
 
 def test_all_hosts_get_one_list_in_one_order() -> None:
