@@ -72,6 +72,10 @@ class Cluster:
         for resource in status.iterfind("./resources/resource"):
             if resource.get("role") != "Started":
                 return f"{resource.get('id')}: {resource.get('role')}"
+        # After a loss of the database, Pacemaker delays new scores. Without one, a member cannot be promoted.
+        scores = [each.get("value") for each in status.iterfind("./node_attributes/node/attribute[@name='master-sso-master']")]
+        if len(scores) < len(self.members):
+            return f"promotion scores: {scores}"
         return self._database_problem(master, status) if self.runs_database else ""
 
     def _database_problem(self, master: str, status: ElementTree.Element) -> str:
