@@ -25,11 +25,12 @@ class ActionModule(ActionBase):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
-        parts = [options["msg"]] if isinstance(options["msg"], str) else options["msg"]
-        text = "\n".join(map(str, parts))
+        is_list = not isinstance(options["msg"], str)
+        text = "
+".join(map(str, options["msg"])) if is_list else options["msg"]
         settings = self._read_output_settings()
         # As JSON, a text would be one long line with \n in it.
-        shown = text if settings.get("result_format") == "yaml" or "\n" not in text else text.splitlines()
+        shown = text.splitlines() if is_list or ("\n" in text and settings.get("result_format") != "yaml") else text
         if errors := [each for each in options["errors"] if each]:
             return refusal(errors, options["heading"]) | {"details": shown}
         # Print only what the callback hides. Other lines would break an output that is meant for programs.
