@@ -26,8 +26,7 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         is_list = not isinstance(options["msg"], str)
-        text = "
-".join(map(str, options["msg"])) if is_list else options["msg"]
+        text = "\n".join(map(str, options["msg"])) if is_list else options["msg"]
         settings = self._read_output_settings()
         # As JSON, a text would be one long line with \n in it.
         shown = text.splitlines() if is_list or ("\n" in text and settings.get("result_format") != "yaml") else text
