@@ -1,7 +1,9 @@
 ---
 # The last play of site.yml and status.yml. It connects to hosts only with sso_strict.
 - name: Report
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', 'sso_quorum_device', 'sso_monitoring', 'sso_clients') }}"
+  hosts: >-
+    {{ groups | holdfast.sso.host_pattern(
+         'sso_servers', 'sso_database', 'sso_quorum_device', 'sso_monitoring', *([] if _sso_leaves_clients_out | default(false) else ['sso_clients'])) }}
   become: true
   strategy: linear
   gather_facts: false
