@@ -25,7 +25,7 @@ description: [For tests alone.]
 
 
 def _acts_on_unit(task: Any) -> bool:
-    return task.action.rpartition(".")[2] in ("systemd_service", "systemd", "service")
+    return task.action.rpartition(".")[2] in ("systemd_service", "systemd", "service", "_start_ssod")
 
 
 class CallbackModule(CallbackBase):
