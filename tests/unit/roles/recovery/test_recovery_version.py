@@ -66,7 +66,7 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
         (directory / name).chmod(0o755)
     (directory / "secret.age").touch()  # the passphrase is missing, so every run is refused before it starts a unit on this machine
     (directory / "database.dump").write_bytes(dump)
-    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
+    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "ansible_host": "127.0.0.1"}
     groups = {name: {"hosts": {"db1": host}} for name in ("sso_database", "sso_servers")}
     (directory / "hosts.json").write_text(json.dumps(groups))
     role = {"name": "holdfast.sso.recovery", "tasks_from": "recover_preflight"}
