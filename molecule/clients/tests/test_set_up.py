@@ -9,6 +9,7 @@ import pytest
 from support import releases
 from support.billing import CLIENTS, Billing
 from support.environment import Environment
+from support.team import run_refused_site_with_alias
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(-1)]
 
@@ -43,6 +44,22 @@ def test_after_site_the_files_are_there_and_both_services_use_the_password(env: 
 def test_second_run_changes_nothing(env: Environment, billing: Billing) -> None:
     assert env.run_playbook("site", "--check", "--limit", "web").changes == []
     assert env.run_playbook("site", "--limit", "web").changes == []
+
+
+def test_client_keeps_an_address_that_works(env: Environment, billing: Billing) -> None:
+    run = run_refused_site_with_alias(env, "m2", limit="web2")
+    assert "to m2-via-bastion:7443, but this name has no address there" in run.text
+    assert run.changes == []
+
+
+def test_client_whose_sudo_fails_stops_no_other_host(env: Environment, billing: Billing) -> None:
+    env.ssh("web2", "echo 'admin ALL=(ALL) !ALL' >/etc/sudoers.d/zz-refuse")
+    try:
+        run = env.run_failing_playbook("site", "--limit", "web")
+    finally:
+        env.ssh("web2", "rm /etc/sudoers.d/zz-refuse")
+    report = run.text.partition("Show the state of the environment")[2]
+    assert "NEED ATTENTION: web2" in report and "current" in report
 
 
 def test_misspelt_unit_and_a_unit_that_cannot_reload_are_refused_before_a_credential_is_removed(env: Environment, billing: Billing) -> None:

@@ -6,6 +6,7 @@ import time
 
 from support.environment import Environment
 from support.prometheus import UP, Prometheus
+from support.team import run_refused_site_with_alias
 from support.waiting import wait_for
 
 SCRAPE_SECONDS = 3
@@ -23,3 +24,9 @@ def test_prometheus_gets_a_new_certificate_with_the_servers(env: Environment, pr
     assert host.check_output(serial) != before
     prometheus.first_true(f"{UP} == {len(env.servers)}", after=time.time() + 2 * SCRAPE_SECONDS)
     env.run_playbook("renew_certificates")  # back to the inventory's validity
+
+
+def test_prometheus_keeps_an_address_that_works(env: Environment, prometheus: Prometheus) -> None:
+    run = run_refused_site_with_alias(env, "m2", limit=prometheus.host)
+    assert "to m2-via-bastion:7443, but this name has no address there" in run.text
+    assert run.changes == []

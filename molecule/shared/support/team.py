@@ -1,4 +1,4 @@
-"""Runs site.yml as a colleague whose inventory has only the ssh aliases."""
+"""Runs site.yml as a colleague whose inventory has ssh aliases in place of addresses."""
 
 from __future__ import annotations
 
@@ -21,3 +21,11 @@ def run_refused_site_without(env: Environment, *variables: str) -> Run:
     path.write_text(json.dumps(inventory), encoding="utf-8")
     with env.using(inventories=[*env.inventories[:-1], path]):
         return env.run_failing_playbook("site")
+
+
+def run_refused_site_with_alias(env: Environment, server: str, limit: str) -> Run:
+    """Run site.yml for the hosts in `limit`, with an ssh alias as the address of a server. It must fail."""
+    path = env.state / "alias.yml"
+    path.write_text(json.dumps({"all": {"hosts": {server: {"sso_address": f"{server}-via-bastion:7443"}}}}), encoding="utf-8")
+    with env.using(inventories=[*env.inventories, path]):
+        return env.run_failing_playbook("site", "--limit", limit)
