@@ -11,16 +11,18 @@ import datetime
 import json
 import os
 import re
+import tomllib
 import typing as t
 
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._ports import split_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import list_endpoints
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Address, list_endpoints
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
 PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -81,7 +83,8 @@ class ActionModule(ControlNodeAction):
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
         contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
         config_file = f"{options['directory']}/client.toml"
-        if (config := self._render_client_config()) and (not os.path.exists(config_file) or files.read(config_file).startswith(CONFIG_HEADER.encode())):
+        present = files.read(config_file).decode(errors="replace") if os.path.exists(config_file) else CONFIG_HEADER
+        if present.startswith(CONFIG_HEADER) and (config := self._render_client_config(_read_addresses(present))):
             contents[config_file] = config.encode()
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
@@ -104,15 +107,26 @@ class ActionModule(ControlNodeAction):
             **({"warnings": [warning]} if warning else {}),
         }
 
-    def _render_client_config(self) -> str:
+    def _render_client_config(self, present: t.Sequence[Address]) -> str:
         """Like a lookup, ssoctl tries both addresses of each server. The paths are relative, so the folder can move."""
         if not (groups := self._task_vars.get("groups", {})).get("sso_servers"):
             return ""
-        addresses = dict.fromkeys(filter(None, (each.find_address() for each in list_endpoints((), groups, self._task_vars["hostvars"]))))
+        hostvars = self._task_vars["hostvars"]
+        wanted = dict.fromkeys(filter(None, (each.find_address() for each in list_endpoints((), groups, hostvars))))
+        # ansible_host may be only for ssh, and this playbook asks no host. So only sso_address replaces an address that the file has.
+        kept = [each for each in present if each in wanted or (each.name in groups["sso_servers"] and "sso_address" not in hostvars[each.name])]
         lines = [CONFIG_HEADER, 'certificate = "client.pem"', 'key = "client.key"', 'ca = "ca.pem"']
-        for each in addresses:
+        for each in (*(each for each in wanted if each not in kept), *kept):
             lines += ["", "[[servers]]", f"name = {json.dumps(each.name)}", f"address = {json.dumps(host_port(each.host, each.port))}"]
         return "\n".join(lines) + "\n"
+
+
+def _read_addresses(config: str) -> list[Address]:
+    """The servers in a client.toml. A damaged file has none."""
+    try:
+        return [Address(*split_address(each["address"]), each["name"]) for each in tomllib.loads(config)["servers"]]
+    except (ValueError, LookupError, TypeError):
+        return []
 
 
 def _is_name_of_host(name: str, variables: t.Mapping[str, t.Any]) -> bool:

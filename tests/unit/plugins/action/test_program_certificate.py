@@ -11,6 +11,7 @@ import functools
 import pathlib
 import subprocess
 import sys
+import tomllib
 import types
 import typing as t
 
@@ -49,6 +50,7 @@ class Issuer:
 
     def __init__(self, directory: pathlib.Path) -> None:
         self.directory, self.pki = directory / "program", directory / "pki"
+        self.variables: dict[str, t.Any] = {"hostvars": HOSTS}
         self.pki.mkdir()
         self.make_ca("ca")
 
@@ -59,7 +61,7 @@ class Issuer:
 
     def run(self, program: str = "billing.example.com", check: bool = False, **options: t.Any) -> dict[str, t.Any]:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
-        action._task, action._task_vars = types.SimpleNamespace(check_mode=check), {"hostvars": HOSTS}
+        action._task, action._task_vars = types.SimpleNamespace(check_mode=check), self.variables
         needed = {"program": program, "servers": list(HOSTS), "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
         return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
 
@@ -156,3 +158,15 @@ def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer
         file.write_bytes(content)
         with pytest.raises(ControlNodeFileError, match=error):
             issuer.run(request=str(file))
+
+
+def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer) -> None:
+    def addresses(**hostvars: dict[str, str]) -> list[str]:
+        issuer.variables = {"hostvars": HOSTS | hostvars, "groups": {"all": list(hostvars), "sso_servers": list(hostvars)}}
+        issuer.run()
+        assert not issuer.run()["changed"]
+        return [each["address"] for each in tomllib.loads(issuer.content()["client.toml"].decode())["servers"]]
+
+    assert addresses(m1={"ansible_host": "192.0.2.1"}, s1={"ansible_host": "2001:db8::1"}) == ["192.0.2.1:7443", "[2001:db8::1]:7443"]
+    assert addresses(m1={"ansible_host": "Alias"}, s1={"ansible_host": "2001:db8::1"}) == ["Alias:7443", "192.0.2.1:7443", "[2001:db8::1]:7443"]
+    assert addresses(m1={"ansible_host": "192.0.2.9", "sso_address": "192.0.2.9:7443"}) == ["192.0.2.9:7443"]
