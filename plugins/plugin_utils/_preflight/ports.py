@@ -124,7 +124,10 @@ def closed_ports(checks: t.Mapping[str, t.Mapping[str, t.Any]], reachable: t.Seq
             target = checks.get(closed["target"], {})
             if closed["target"] in reachable and (firewalls_are_open or not target.get("opens_firewalld")):
                 # The test can be wrong, so it must not stop hosts that work together already. A target that was not asked is not a new one.
-                is_refused = closed["is_required"] and not (check.get("is_set_up") and target.get("is_set_up", True))
+                is_target_new = not target.get("is_set_up", True)
+                # A new server would be enrolled under a name at which the master could never check it.
+                is_unknown = is_target_new and closed["service"] == "ssod" and closed["reason"] == NO_ADDRESS
+                is_refused = is_unknown or (closed["is_required"] and (is_target_new or not check.get("is_set_up")))
                 sources.setdefault((_describe_port(closed, target.get("has_firewalld", False)), is_refused), []).append(name)
     way_out = "If this test is wrong, set sso_check_ports to false"
     sentences = [(f"{', '.join(names)} cannot reach {text}. {way_out}", is_refused) for (text, is_refused), names in sources.items()]

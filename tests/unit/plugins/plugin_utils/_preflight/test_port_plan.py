@@ -63,6 +63,16 @@ def test_a_closed_port_is_refused_only_if_one_of_the_two_hosts_is_new() -> None:
     assert kinds(True, m1={"is_set_up": False}) == kinds(False, m1={"is_set_up": True}) == kinds(False) == ["errors"]
 
 
+def test_a_new_plain_server_is_refused_if_the_master_cannot_resolve_its_name() -> None:
+    def kinds(reason: str, is_set_up: bool) -> list[str]:
+        closed = CLOSED | {"target": "s1", "is_required": False, "reason": reason}
+        found = ports.closed_ports({"m1": {"closed_ports": [closed], "is_set_up": True}, "s1": {"is_set_up": is_set_up}}, ["s1"])
+        return [kind for kind, sentences in found.items() if sentences]
+
+    assert kinds(ports.NO_ADDRESS, is_set_up=False) == ["errors"]
+    assert kinds(ports.NO_ADDRESS, is_set_up=True) == kinds("nothing answers", is_set_up=False) == ["warnings"]
+
+
 def test_a_host_that_is_down_has_no_closed_port() -> None:
     assert ports.closed_ports({"s1": {"closed_ports": [CLOSED]}}, ["s1"]) == {"errors": [], "warnings": []}
 
