@@ -148,13 +148,18 @@
       run_once: true
       when: *some_server_is_configured
 
+# If all hosts of a play fail, Ansible ends the run. The servers are here so that the clients and the report still follow.
 - name: Monitor the environment
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_monitoring') }}"
+  hosts: "{{ 'sso_monitoring:sso_servers' if groups['sso_monitoring'] | default([]) else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
   vars: *fast
   tasks:
+    - name: Leave out the hosts without Prometheus
+      ansible.builtin.meta: end_host
+      when: "'sso_monitoring' not in group_names"
+
     - name: Monitor the environment
       ansible.builtin.include_role:
         name: holdfast.sso.monitoring

@@ -6,6 +6,10 @@ bugfixes:
   - >-
     site.yml - refuse a ``sso_port``, ``sso_listen`` or ``sso_database_listen`` with which a service would no longer be reached at its address.
     The run fails if its restarts leave a server detached.
+  - add_server.yml, site.yml - refuse a new server whose name the master cannot resolve, before it is enrolled.
+  - monitoring - test a new address of a server or of an event listener before it replaces one that works.
+  - issue_certificate.yml - an ssh alias in ``ansible_host`` no longer replaces the addresses in ``client.toml``.
+  - site.yml - go on to the clients and the report if the host of Prometheus fails.
   - pki - a certificate keeps a name while the name leads to its host, or a server uses it.
   - server - a new ``ssod.toml`` is tried before it replaces the present one. If ``ssod`` does not start, the task shows what it has logged.
   - >-

@@ -29,10 +29,11 @@ class AddressChange(t.NamedTuple):
 
     old: str
     new: str
-    server: str = ""  # the SSO server that must answer there. Empty for the database
+    server: str = ""  # the host whose certificate must be shown there. Empty for the database
     is_required: bool = False  # this host cannot work without it, so it must work even if the old address does not
     listens_later: bool = False  # the run itself makes the service listen there
     exists_later: bool = False  # the run itself creates the address or opens its firewall, so only the name can be checked
+    variable: str = ""  # the one that sets the address, unless that is sso_address or sso_database_host
 
 
 class Listener(t.NamedTuple):

@@ -70,7 +70,7 @@ SPEC = {
 
 
 def describe(change: AddressChange, problem: str) -> str:
-    setting = f"sso_address of {change.server}, as HOST:PORT" if change.server else "sso_database_host"
+    setting = change.variable or (f"sso_address of {change.server}, as HOST:PORT" if change.server else "sso_database_host")
     return (
         f"the address of {change.server or 'the SSO database'} would change from {change.old} to {change.new}, but {problem}."
         f" Next: write an address that the hosts reach into {setting}. Without that variable, they use ansible_host, which may be only for ssh"

@@ -9,9 +9,11 @@
 from __future__ import annotations
 
 import json
+import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+from ansible_collections.holdfast.sso.plugins.module_utils._addresses import AddressChange
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -62,16 +64,24 @@ def list_address_changes(*, present: str, servers: t.Sequence[str], hostvars: Ho
     return compare_server_lists(old=old, new=by_server(list_targets(servers=servers, hostvars=hostvars, environment="")))
 
 
+def _listener_address(name: str, hostvars: HostVars) -> str:
+    host = hostvars[name]
+    address = host["sso_event_address"] if "sso_event_address" in host else host.get("ansible_host", name)
+    return str(host_port(address, int(host.get("sso_event_port", 5005))))
+
+
+def list_listener_changes(*, present: str, listeners: t.Sequence[str], hostvars: HostVars) -> list[dict[str, t.Any]]:
+    """For the module _address_proof. `present` has an earlier result of `list_webhooks`, which does not say whose each address is."""
+    old, new = re.findall(r'"https://([^"/]+)/alerts"', present), {name: _listener_address(name, hostvars) for name in listeners}
+    dropped = [each for each in old if each not in new.values()]
+    added = {name: address for name, address in new.items() if address not in old}
+    return [AddressChange(dropped[0], address, name, variable=f"sso_event_address of {name}")._asdict() for name, address in added.items() if dropped]
+
+
 def list_webhooks(*, listeners: t.Sequence[str], hostvars: HostVars, tls: str) -> list[dict[str, t.Any]]:
     """How Alertmanager notifies the control nodes that run the rulebook. `tls` is the directory with its certificate."""
-
-    def url(name: str) -> str:
-        host = hostvars[name]
-        address = host["sso_event_address"] if "sso_event_address" in host else host.get("ansible_host", name)
-        return f"https://{host_port(address, int(host.get('sso_event_port', 5005)))}/alerts"
-
     files = {"ca_file": f"{tls}/ca.pem", "cert_file": f"{tls}/server.pem", "key_file": f"{tls}/server.key"}
-    return [{"url": url(name), "http_config": {"tls_config": files}} for name in listeners]
+    return [{"url": f"https://{_listener_address(name, hostvars)}/alerts", "http_config": {"tls_config": files}} for name in listeners]
 
 
 def list_unreached(*, servers: t.Sequence[str], targets: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:

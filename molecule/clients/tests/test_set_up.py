@@ -9,7 +9,7 @@ import pytest
 from support import releases
 from support.billing import CLIENTS, Billing
 from support.environment import Environment
-from support.team import run_refused_site_with_alias
+from support.team import run_refused_site_with
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(-1)]
 
@@ -47,7 +47,7 @@ def test_second_run_changes_nothing(env: Environment, billing: Billing) -> None:
 
 
 def test_client_keeps_an_address_that_works(env: Environment, billing: Billing) -> None:
-    run = run_refused_site_with_alias(env, "m2", limit="web2")
+    run = run_refused_site_with(env, "m2", limit="web2", sso_address="m2-via-bastion:7443")
     assert "to m2-via-bastion:7443, but this name has no address there" in run.text
     assert run.changes == []
 

@@ -6,7 +6,7 @@ import time
 
 from support.environment import Environment
 from support.prometheus import UP, Prometheus
-from support.team import run_refused_site_with_alias
+from support.team import run_refused_site_with
 from support.waiting import wait_for
 
 SCRAPE_SECONDS = 3
@@ -27,6 +27,6 @@ def test_prometheus_gets_a_new_certificate_with_the_servers(env: Environment, pr
 
 
 def test_prometheus_keeps_an_address_that_works(env: Environment, prometheus: Prometheus) -> None:
-    run = run_refused_site_with_alias(env, "m2", limit=prometheus.host)
+    run = run_refused_site_with(env, "m2", limit=prometheus.host, sso_address="m2-via-bastion:7443")
     assert "to m2-via-bastion:7443, but this name has no address there" in run.text
     assert run.changes == []

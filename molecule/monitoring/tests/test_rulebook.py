@@ -12,7 +12,8 @@ import pytest
 from support.environment import Environment
 from support.prometheus import Prometheus
 from support.report import Report
-from support.rulebook import Listener
+from support.rulebook import LISTENER, Listener
+from support.team import run_refused_site_with
 from support.waiting import wait_for
 
 pytestmark = pytest.mark.incremental
@@ -66,6 +67,13 @@ class TestModePromote:
 
     def test_second_run_of_event_listener_changes_nothing(self, env: Environment, listener: Listener) -> None:
         assert env.run_playbook("event_listener", *listener.options).changed == 0
+
+    def test_alias_of_the_listener_is_refused_and_the_report_still_follows(self, env: Environment, prometheus: Prometheus) -> None:
+        run = run_refused_site_with(env, LISTENER, limit=f"{prometheus.host},m1", ansible_host="control-via-bastion")
+        refusal, _header, report = run.text.partition("Show the state of the environment")
+        assert f"into sso_event_address of {LISTENER}" in refusal
+        assert "m2" in report
+        assert run.changes == []
 
     def test_message_without_a_certificate_is_refused(self, listener: Listener) -> None:
         assert listener.post(listener.alert(), certificate=False) != 0

@@ -23,9 +23,9 @@ def run_refused_site_without(env: Environment, *variables: str) -> Run:
         return env.run_failing_playbook("site")
 
 
-def run_refused_site_with_alias(env: Environment, server: str, limit: str) -> Run:
-    """Run site.yml for the hosts in `limit`, with an ssh alias as the address of a server. It must fail."""
+def run_refused_site_with(env: Environment, host: str, limit: str, **variables: str) -> Run:
+    """Run site.yml for the hosts in `limit`, with other variables for one host. It must fail."""
     path = env.state / "alias.yml"
-    path.write_text(json.dumps({"all": {"hosts": {server: {"sso_address": f"{server}-via-bastion:7443"}}}}), encoding="utf-8")
+    path.write_text(json.dumps({"all": {"hosts": {host: variables}}}), encoding="utf-8")
     with env.using(inventories=[*env.inventories, path]):
         return env.run_failing_playbook("site", "--limit", limit)

@@ -56,10 +56,21 @@
       register: __sso_monitoring_list
       failed_when: false  # an interrupted run may not have written it
 
-    - name: Refuse a new address of a server that this host does not reach
+    - name: Read the addresses of the event listeners
+      ansible.builtin.command:
+        # The rest of the file may have passwords.
+        argv: [grep, '^  - {"name": "event-listeners"', "{{ sso_monitoring_directory }}/alertmanager.yml"]
+      register: __sso_monitoring_listeners
+      changed_when: false
+      failed_when: false  # the file or the line may be missing
+      when: groups['sso_event_listener'] | default([]) is truthy
+
+    - name: Refuse a new address of a server or a listener that this host does not reach
       holdfast.sso._address_proof:
         changes: >-
           {{ '_monitoring.list_address_changes' | holdfast.sso._decide(
-               present=__sso_monitoring_list.content | default('') | b64decode, servers=groups['sso_servers'], hostvars=hostvars) }}
+               present=__sso_monitoring_list.content | default('') | b64decode, servers=groups['sso_servers'], hostvars=hostvars)
+             + '_monitoring.list_listener_changes' | holdfast.sso._decide(
+                 present=__sso_monitoring_listeners.stdout | default(''), listeners=groups['sso_event_listener'] | default([]), hostvars=hostvars) }}
       register: __sso_monitoring_proof
       failed_when: __sso_monitoring_proof is failed or __sso_monitoring_proof.problems is truthy

@@ -10,7 +10,12 @@ import json
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._monitoring import list_address_changes, list_targets
+from ansible_collections.holdfast.sso.plugins.plugin_utils._monitoring import (
+    list_address_changes,
+    list_listener_changes,
+    list_targets,
+    list_webhooks,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import plan_proofs, port_errors
 
 GROUPS = {"sso_servers": ["m1", "s1"], "sso_database": ["db1"], "sso_clients": ["web1"]}
@@ -53,6 +58,15 @@ def test_prometheus_proves_only_the_addresses_that_change() -> None:
     present = json.dumps(list_targets(servers=["m1", "m2"], hostvars={"m1": {}, "m2": {}}, environment="e"))
     changes = list_address_changes(present=present, servers=["m1", "m2", "s1"], hostvars={"m1": {"ansible_host": "alias"}, "m2": {}, "s1": {}})
     assert [(each["server"], each["old"], each["new"]) for each in changes] == [("m1", "m1:7443", "alias:7443")]
+
+
+def test_alertmanager_proves_only_an_address_that_replaces_another() -> None:
+    def changes(**hostvars: dict[str, str]) -> list[tuple[str, str]]:
+        return [(each["old"], each["new"]) for each in list_listener_changes(present=present, listeners=list(hostvars), hostvars=hostvars)]
+
+    present = json.dumps(list_webhooks(listeners=["control"], hostvars={"control": {}}, tls="/tls"))
+    assert changes(control={}) == changes(control={}, second={}) == []
+    assert changes(control={"ansible_host": "alias"}) == [("control:5005", "alias:5005")]
 
 
 def test_server_checks_its_own_new_listener() -> None:
