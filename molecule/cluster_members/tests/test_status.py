@@ -26,7 +26,7 @@ def test_state_that_prevents_a_failover_is_reported(warning: str, env: Environme
     try:
         health = env.host(master).run("runuser -u nobody -- ssoctl check-health")
         assert (health.rc, warning in health.stdout) == (1, True), health.stdout
-        table, _task, concerns = env.run_failing_playbook("status", "-e", "sso_strict=true").text.partition("Fail if something needs attention")
+        table, _key, concerns = env.run_failing_playbook("status", "-e", "sso_strict=true").text.rpartition("reasons:")
         assert warning in table and warning in concerns
         assert warning in env.run_failing_playbook("promote_master", "--check", "-e", f"sso_new_master={standby}").text
     finally:

@@ -12,12 +12,12 @@ PSQL = "cd / && runuser -u postgres -- psql --no-psqlrc --set ON_ERROR_STOP=1 --
 DRIFTS = {
     "rules and privileges": {
         "Let SSO servers log in by certificate": f"sed -i '/^host sso all all reject$/d' {CONFIGURATION}/pg_hba.conf",
-        "Keep other roles of this PostgreSQL out": f"{PSQL} 'GRANT CONNECT ON DATABASE sso TO PUBLIC'",
+        "Make the SSO database and its owner": f"{PSQL} 'GRANT CONNECT ON DATABASE sso TO PUBLIC'",
         "Make the directory for PostgreSQL's certificate": "chmod 0755 /etc/postgresql/tls",
     },
     "settings and rights": {
         "Set TLS, the addresses to listen on": f"chmod 0666 {CONFIGURATION}/conf.d/holdfast.conf",
-        "Make the role that owns the SSO database": f"{PSQL} 'ALTER ROLE ssod CREATEDB'",
+        "Make the SSO database and its owner": f"{PSQL} 'ALTER ROLE ssod CREATEDB'",
     },
 }
 
@@ -29,6 +29,8 @@ def test_drift_is_predicted_and_repaired(drift: str, env: Environment) -> None:
     for arguments in (["--check"], []):
         changes = "\n".join(env.run_playbook("site", *arguments).changes)
         assert [task for task in DRIFTS[drift] if task not in changes] == []
+    too_much = "SELECT has_database_privilege('public', 'sso', 'CONNECT') OR rolcreatedb FROM pg_roles WHERE rolname = 'ssod'"
+    assert env.ssh(HOST, f'{PSQL} "{too_much}" --tuples-only').strip() == "f"
 
 
 def test_a_complete_database_needs_few_tasks(env: Environment) -> None:
