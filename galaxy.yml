@@ -27,6 +27,7 @@ build_ignore:
   - daemon/benchmarks
   - daemon/build
   - daemon/tests
+  - extensions/molecule
   - molecule
   - pytest.ini
   - reports

@@ -1,5 +1,6 @@
 ---
 # All certificates come from certbot and real ACME servers (pebble). The host of PostgreSQL and Prometheus has no ssod.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver: {names: true}
 platforms:
   - {name: db1, release: trixie, layers: [postgresql, monitoring, acme], groups: [sso_database, sso_monitoring]}

@@ -1,6 +1,7 @@
 ---
 # Two members, a quorum device, a PostgreSQL host and a plain SSO server. All members run Debian 12 with Pacemaker 2.1. Ansible logs in as
 # an ordinary user, whose sudo asks for a different password on each host. db1 calls itself Ubuntu.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
 platforms:

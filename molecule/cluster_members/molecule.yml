@@ -1,5 +1,6 @@
 ---
 # A database cluster whose members are replaced, retired and lost. It begins as in the scenario database_cluster, with spare hosts beside it.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
 platforms:

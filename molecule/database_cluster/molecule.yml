@@ -1,6 +1,7 @@
 ---
 # Three hosts that run PostgreSQL and the master under Pacemaker, and a plain SSO server. All run Debian 13 with Pacemaker 3.0.
 # They are a team's hosts (tests/hosts/README.md), which know each other by name.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
   team: true

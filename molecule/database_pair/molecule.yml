@@ -1,6 +1,7 @@
 ---
 # A cluster of two hosts, in which Pacemaker manages PostgreSQL and the master. They run Debian 12 with Pacemaker 2.1 and PostgreSQL 15.
 # The other two hosts are a quorum device and a plain SSO server. c2 and q1 call themselves Ubuntu.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
 platforms:

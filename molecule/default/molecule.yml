@@ -1,5 +1,6 @@
 ---
 # Embedded: everything on one host, with SQLite. The host has a German locale. At the end, the data moves to PostgreSQL on db1.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - name: sso1
     release: trixie

@@ -1,5 +1,6 @@
 ---
 # Stand-ins for Enterprise Linux and Ubuntu (tests/hosts/standins). The EL hosts run firewalld. r1 and s2 are empty until a test needs them.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: db1, release: bookworm, layers: [el9], groups: [sso_database], user: admin}
   - {name: m1, release: bookworm, layers: [el9], groups: [sso_servers, sso_master], user: admin}

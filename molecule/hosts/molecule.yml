@@ -1,5 +1,6 @@
 ---
 # Every other scenario depends on these tests: the test hosts work as described, and leave nothing behind.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
 platforms:

@@ -1,5 +1,6 @@
 ---
 # A database cluster and a spare host. The playbooks that replace a member are killed again and again.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   redfish: true
 platforms:

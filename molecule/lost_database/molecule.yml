@@ -1,5 +1,6 @@
 ---
 # The first host has the database and the master. The tests destroy it, and spare hosts replace it.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: first, release: trixie, layers: [postgresql, ssod], groups: [sso_database, sso_servers, sso_master], user: admin}
   - {name: standby, release: bookworm, layers: [ssod], groups: [sso_servers, sso_standbys], user: admin}

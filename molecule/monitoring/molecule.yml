@@ -1,6 +1,7 @@
 ---
 # A real Prometheus and Alertmanager beside the database, and ansible-rulebook on the control node. The master's host loses power, an
 # alert is sent in time, and a standby is promoted.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: db1, release: bookworm, layers: [postgresql, monitoring], groups: [sso_database, sso_monitoring]}
   - {name: m1, release: trixie, layers: [ssod], groups: [sso_servers, sso_master], disk: 2048}

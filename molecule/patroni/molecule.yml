@@ -1,5 +1,6 @@
 ---
 # Other people's PostgreSQL: Patroni and PgBouncer on two hosts, and etcd on a third. Holdfast's playbooks touch only the SSO servers.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver: {names: true}
 platforms:
   - {name: etcd, release: trixie, priority: true, layers: [postgresql, patroni], groups: [etcd_hosts]}

@@ -1,6 +1,7 @@
 ---
 # No standby has a sealed copy of the master secret, so the secret can only come from the backup file. The environment is also recovered to
 # empty hosts. The inventory has host names instead of addresses, and Ansible logs in as an ordinary user.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   names: true
 platforms:

@@ -1,6 +1,7 @@
 ---
 # The master sends its snapshots to the host `storage`, which has an S3 server and an SFTP server. At the end, the first three hosts are lost,
 # and the environment is recovered from the bucket.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: db1, release: trixie, layers: [postgresql, ssod], groups: [sso_database]}
   - {name: m1, release: trixie, layers: [ssod], groups: [sso_servers, sso_master], user: admin}

@@ -2,6 +2,7 @@
 # A PostgreSQL host, the master, two standbys (one on Debian 12) and a plain SSO server. Ansible runs with its default settings. It logs in
 # as an ordinary user, who has a different sudo password on each host and is the SSO operator.
 # They are a team's hosts (tests/hosts/README.md).
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 driver:
   team: true
 platforms:

@@ -1,6 +1,7 @@
 ---
 # A PostgreSQL host, the master with a PKCS#11 token, a standby with a TPM2, and a plain SSO server on Debian 12. Their addresses are IPv6.
 # Their certificates come from an external intermediate CA.
+# Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: db1, ipv6: true, release: trixie, layers: [postgresql], groups: [sso_database]}
   - {name: m1, ipv6: true, release: trixie, layers: [tokens, ssod], groups: [sso_servers, sso_master]}

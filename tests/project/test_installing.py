@@ -23,6 +23,7 @@ PUBLISHED = (
     *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
     *("extensions", "meta", "playbooks", "plugins", "roles", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
     "tests/sanity/ignore-*.txt",
+    ":(exclude)extensions/molecule",
     ":(exclude)changelogs/fragments/.keep",
 )
 # Files that our tools leave in a clone.

@@ -22,7 +22,7 @@ class Scenario:
     @property
     def inventories(self) -> list[Path]:
         """The inventories in the repository. The last inventory, which scripts/testhosts writes, is left out."""
-        shared = yaml.safe_load((PROJECT / ".config" / "molecule" / "config.yml").read_text(encoding="utf-8"))
+        shared = yaml.safe_load((PROJECT / "extensions" / "molecule" / "config.yml").read_text(encoding="utf-8"))
         executor = self._config.get("ansible", {}).get("executor", shared["ansible"]["executor"])
         variables = {"MOLECULE_PROJECT_DIRECTORY": PROJECT, "MOLECULE_SCENARIO_DIRECTORY": self._directory}
         return [Path(Template(option.removeprefix("--inventory=")).substitute(variables)) for option in executor["args"]["ansible_playbook"][:-1]]

@@ -1,5 +1,5 @@
 ---
-# What all scenarios share. Molecule merges each scenario's molecule.yml over this file; a list there replaces the
+# What the scenarios in molecule/ share. Molecule merges each molecule.yml over this file; a list there replaces the
 # list here. Hosts are made by scripts/testhosts as environment mol-SCENARIO, and its inventory comes last: it wins.
 # The tests read the list of inventories too (molecule/shared/support/scenario.py).
 dependency:
