@@ -68,13 +68,6 @@ class TestModePromote:
     def test_second_run_of_event_listener_changes_nothing(self, env: Environment, listener: Listener) -> None:
         assert env.run_playbook("event_listener", *listener.options).changed == 0
 
-    def test_alias_of_the_listener_is_refused_and_the_report_still_follows(self, env: Environment, prometheus: Prometheus) -> None:
-        run = run_refused_site_with(env, LISTENER, limit=f"{prometheus.host},m1", ansible_host="control-via-bastion")
-        refusal, _header, report = run.text.partition("Show the state of the environment")
-        assert f"into sso_event_address of {LISTENER}" in refusal
-        assert "m2" in report
-        assert run.changes == []
-
     def test_message_without_a_certificate_is_refused(self, listener: Listener) -> None:
         assert listener.post(listener.alert(), certificate=False) != 0
 
@@ -84,6 +77,14 @@ class TestModePromote:
         changes = env.run_playbook("site", "-e", json.dumps(needs_restart)).changes
         assert len([change for change in changes if ": Restart ssod on " in change]) == len(env.servers)
         assert_no_alert()
+
+    def test_alias_of_the_listener_is_refused_and_the_report_still_follows(self, env: Environment, prometheus: Prometheus) -> None:
+        """The previous test has given Alertmanager the address that works."""
+        run = run_refused_site_with(env, LISTENER, limit=f"{prometheus.host},s1", ansible_host="control-via-bastion")
+        refusal, _header, report = run.text.partition("Show the state of the environment")
+        assert f"into sso_event_address of {LISTENER}" in refusal
+        assert "m2" in report
+        assert [each for each in run.changes if each.endswith(f" on {prometheus.host}")] == []
 
     def test_restart_of_the_master_is_no_alert(self, env: Environment, assert_no_alert: Callable[[], None]) -> None:
         env.ssh("m1", "systemctl restart ssod")

@@ -65,7 +65,7 @@
       failed_when: false  # the file or the line may be missing
       when: groups['sso_event_listener'] | default([]) is truthy
 
-    - name: Refuse a new address of a server or a listener that this host does not reach
+    - name: Test the new addresses of servers and listeners
       holdfast.sso._address_proof:
         changes: >-
           {{ '_monitoring.list_address_changes' | holdfast.sso._decide(
@@ -73,4 +73,7 @@
              + '_monitoring.list_listener_changes' | holdfast.sso._decide(
                  present=__sso_monitoring_listeners.stdout | default(''), listeners=groups['sso_event_listener'] | default([]), hostvars=hostvars) }}
       register: __sso_monitoring_proof
-      failed_when: __sso_monitoring_proof is failed or __sso_monitoring_proof.problems is truthy
+
+    - name: Refuse an address that this host does not reach
+      holdfast.sso.refuse:
+        reasons: "{{ __sso_monitoring_proof.problems }}"
