@@ -63,6 +63,21 @@ def test_only_a_standby_lends_only_to_an_enrolled_server_and_only_with_an_audit_
     on_site(scenario)
 
 
+def test_no_server_gives_the_keyring_to_an_enrolment_whose_signature_it_cannot_check(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, m2 = site["m1"], site["m2"]
+        assert (await m1.keyrings.serve_keyring(ADMIN, "s1", None, 0))[2] is not None
+        for host in (m1, m2):
+            # A server lists such an enrolment, because it may have missed the rotation that explains the signature.
+            host.node.view.enrolled["s1"] = host.node.view.enrolled["s1"]._replace(is_signed=None)
+        with pytest.raises(NotEnrolled):
+            await m1.keyrings.serve_keyring(ADMIN, "s1", None, 0)
+        with pytest.raises(NotEnrolled):
+            m2.lender.lend(ADMIN, "s1")
+
+    on_site(scenario)
+
+
 @pytest.mark.parametrize("cause", ["ended", "turned off", "removed"])
 def test_standby_without_a_valid_copy_lends_nothing(on_site: OnSite, cause: str) -> None:
     async def scenario(site: Site) -> None:

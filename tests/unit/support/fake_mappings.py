@@ -113,7 +113,7 @@ class FakeMappings:
             "external_id": mapping["external_id"],
             "credentials": mapping["credentials"],
             "key_id": self.current_key_id(),
-            "cached_at": None,
+            "cached_at": self.cached_at,
         }
 
     def list_unit_credentials(self, application: str, **_unused: t.Any) -> dict[str, t.Any]:

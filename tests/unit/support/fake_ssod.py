@@ -53,6 +53,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         self._backups: dict[str, dict[str, t.Any]] = {}
         self._serial = 0
         self.mastership = "active"
+        self.cached_at: str | None = None  # a server without its database says since when it has a value
         self.state: dict[str, t.Any] = {
             "master": "m1",
             "epoch": 3,
@@ -483,7 +484,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "key_id": self.current_key_id(),
             "properties": {field: value for field, value in bag["properties"].items() if reveal or not fields[field]},
             "masked": sorted(field for field in bag["properties"] if fields[field]),
-            "cached_at": None,
+            "cached_at": self.cached_at,
             "rank": None,
             "expires": {},
         }

@@ -80,6 +80,16 @@ def test_credential_lookup_returns_the_callers_mapping(rig: Rig, tmp_path: pathl
         f" and (lookup('holdfast.sso.credential', 'payroll', field='password') | hash('sha256') == '{digest(CANARY)}')",
     )
     assert result.returncode == 0, result.stdout
+    assert "cannot be reached" not in result.stderr
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize("lookup", ["'holdfast.sso.config', 'payroll/gateway'", "'holdfast.sso.credential', 'payroll'"])
+def test_lookup_warns_of_a_value_that_may_be_out_of_date(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path, lookup: str) -> None:
+    ssod.cached_at = "2026-11-23T12:00:00Z"
+    result = ansible(rig, tmp_path, f"lookup({lookup}) is mapping")
+    assert result.returncode == 0, result.stdout
+    assert f"values that a server had at {ssod.cached_at}" in " ".join(result.stderr.split())
 
 
 @pytest.mark.usefixtures("payroll")

@@ -57,15 +57,21 @@ class Site:
         paths[1].write_bytes(key)
         return paths
 
-    def add_server(self, name: str, status: int, certificate: str = "") -> None:
+    def add_server(self, name: str, status: int, certificate: str = "", *, announces_close: bool = True) -> None:
+        """The server closes each connection after one answer."""
         asked = self.asked
 
         class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.0" if announces_close else "HTTP/1.1"
+
             def do_GET(self) -> None:
                 asked.append(name)
+                content = json.dumps({"detail": f"{name} says {status}", "properties": {"server": name}, "masked": []}).encode()
                 self.send_response(status)
+                self.send_header("Content-Length", str(len(content)))
                 self.end_headers()
-                self.wfile.write(json.dumps({"detail": f"{name} says {status}", "properties": {"server": name}, "masked": []}).encode())
+                self.wfile.write(content)
+                self.close_connection = True
 
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.root / "ca.pem")
         context.verify_mode = ssl.CERT_REQUIRED
@@ -146,6 +152,13 @@ def test_server_that_has_failed_earlier_in_the_play_is_asked_again(site: Site) -
     for record in (site.root / "holdfast-failed-servers").iterdir():
         os.utime(record, (1, 1))
     assert site.reader().get("applications", "app", "config", "db")["version"] == 2
+
+
+@pytest.mark.parametrize("announces_close", [True, False])
+def test_next_lookup_of_a_task_connects_again_if_the_server_has_closed_the_connection(site: Site, announces_close: bool) -> None:
+    site.add_server("m1", 200, announces_close=announces_close)
+    reader = site.reader()
+    assert [reader.get("any")["detail"] for _lookup in range(2)] == ["m1 says 200"] * 2
 
 
 @pytest.mark.parametrize("status", [403, 404])

@@ -2,11 +2,16 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""sso_mock_values answers only in a test, and fills placeholders as a real delivery does. The scenario clients shows a real host's refusal."""
+"""sso_mock_values answers only in a test, and fills placeholders as a real delivery does."""
 
 from __future__ import annotations
 
 import base64
+import json
+import os
+import pathlib
+import subprocess
+import sys
 import typing as t
 
 import pytest
@@ -15,6 +20,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries im
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, make_mock_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import probe_real_setup
+from ansible_collections.holdfast.sso.tests.unit.support.rig import run_module
 
 VALUES = {"billing/db": {"password": "it's", "key": "AP8="}, "billing/odd": {"port": 5432}, "tax": {"external_id": "A1", "credentials": {"pin": "1"}}}
 
@@ -38,6 +44,29 @@ def test_variable_is_refused_in_a_run_that_may_be_real(monkeypatch: pytest.Monke
 def test_lookup_refuses_a_host_that_it_cannot_ask() -> None:
     with pytest.raises(SsodError, match="web1 does not answer"):
         probe_real_setup({"inventory_hostname": "web1", "ansible_connection": "no_such_plugin"}, lambda value: value)
+
+
+def test_lookups_give_no_test_value_to_a_real_host_or_in_place_of_a_named_server(tmp_path: pathlib.Path) -> None:
+    ssh = tmp_path / "ssh"  # it answers the probe as a real client does
+    ssh.write_text("#!/bin/sh\necho found /etc/ssoctl/tls; echo found no more\n")
+    ssh.chmod(0o755)
+    lookups = ["'holdfast.sso.config', 'billing/db'", "'holdfast.sso.credential', 'tax'", "'holdfast.sso.config', 'billing/db', servers=['m1:7443']"]
+    tasks = [{"debug": {"msg": "{{ lookup(" + each + ") }}"}, "ignore_errors": True} for each in lookups]
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "vars": {"sso_mock_values": VALUES}, "tasks": tasks}]))
+    environment = os.environ | {"HOME": str(tmp_path), "HOLDFAST_MOCK": "1", "ANSIBLE_SSH_EXECUTABLE": str(ssh)}
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "web1,", "play.json"]
+    printed = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False).stdout
+    config, credential, with_server = (line for line in printed.splitlines() if line.startswith("fatal:"))
+    assert "is a real client or server" in config and "is a real client or server" in credential
+    assert "the option servers names an SSO server" in with_server
+
+
+@pytest.mark.parametrize("path", ["/etc/ssod", "/etc/ssoctl/tls"])
+def test_delivery_writes_no_test_value_on_a_real_host(monkeypatch: pytest.MonkeyPatch, path: str) -> None:
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    monkeypatch.setattr(os.path, "lexists", lambda each: each == path)
+    result = run_module("_mock_deliveries", request=json.dumps({"files": [], "absent": []}))
+    assert (result.changed, result["real_setup"]) == (False, path)
 
 
 def test_environment_alone_changes_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
