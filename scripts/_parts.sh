@@ -15,6 +15,7 @@ PROCESS_TESTS=(tests/{processes,local_copy,history} tests/released/test_released
 install_packages() {
   packages "${QUICK_PACKAGES[@]}"
   [ "$*" = quick ] || packages "${OTHER_PACKAGES[@]}"
+  [[ ! " $* " =~ \ (others|molecule-containers)\  ]] || packages podman runc netavark aardvark-dns
 }
 
 # use "VERSION PATH": create or update the virtual environment of a Python, and put it first in PATH.
@@ -31,6 +32,7 @@ part() {
     slow-*) _pytest "$1" -m slow ;;
     unit-*) _pytest "$1" ;;
     python-*) _python "${1#python-}" ;;
+    molecule-containers) _containers ;;
     molecule-*) _molecule "${1#molecule-}" ;;
     *) "_$1" ;;
   esac
@@ -193,6 +195,13 @@ _sample() {
   (cd "$RUN/invoices" && TEST_INVENTORY=${inventory#inventory: } molecule test)
   scripts/testhosts down sample
   rm "$RUN/hosts/sample"
+}
+
+# The containers get the image of the test hosts, so that no registry is needed.
+_containers() {
+  export CONTAINERS_CONF=$PROJECT/tests/hosts/containers.conf HOLDFAST_IMAGE=localhost/holdfast-testhosts:trixie MOLECULE_COMMAND_BORDERS=false
+  tar -C "$(scripts/testhosts image trixie)" -c . | podman import - "$HOLDFAST_IMAGE"
+  molecule test -s containers
 }
 
 _demo() { python scripts/_demo_local.py; }

@@ -31,6 +31,23 @@ jobs:
           name: ${{ matrix.name }}
           arguments: ${{ matrix.arguments }}
 
+  containers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        image: [docker.io/library/debian:13, docker.io/library/ubuntu:24.04, quay.io/rockylinux/rockylinux:9, quay.io/rockylinux/rockylinux:10]
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-python@v6
+        with: {python-version: "3.13"}
+      - run: pip install -r requirements/dev.txt
+      - run: sudo env "PATH=$PATH" "HOLDFAST_IMAGE=$IMAGE" molecule test -s containers
+        env:
+          IMAGE: ${{ matrix.image }}
+
   parts:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04

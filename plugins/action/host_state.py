@@ -9,9 +9,11 @@ Like server_info, it is the first task on a host, and finds out whether the host
 
 from __future__ import annotations
 
+import secrets
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible_collections.holdfast.sso.plugins.action.secret_copy import MEMORY
 from ansible_collections.holdfast.sso.plugins.action.server_info import ActionModule as ServerInfoAction
 from ansible_collections.holdfast.sso.plugins.action.server_info import module_failed_to_start
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import describe_platform, find_platform
@@ -34,8 +36,19 @@ class ActionModule(ServerInfoAction):
         if "host" in result:
             host = result["host"]
             host["platform"] = describe_platform(host["platform"], assumed)
+            if host["rights_check"] == "new" and not self._connection.transport.endswith(("ssh", "local")):
+                host["platform"]["loses_files_in_memory"] = not self._can_copy_into_memory()
             host["closed_ports"] = [{**probe, "reason": reason} for probe, reason in zip(probes, host["closed_ports"], strict=True) if reason]
         return result
+
+    def _can_copy_into_memory(self) -> bool:
+        """Some connections to containers write to the root file system from outside, and so miss a file system in memory."""
+        path = f"{MEMORY}/holdfast-probe-{secrets.token_hex(8)}"
+        try:
+            self._transfer_data(path, "probe")
+        except (AnsibleError, OSError):
+            return False
+        return bool(self._low_level_execute_command(f"rm {path}")["rc"] == 0)
 
     def _name_old_distribution(self, failure: dict[str, t.Any], assumed: str) -> dict[str, t.Any]:
         """The Python of an old distribution cannot run a module. If the task failed, the run would go on and change the other hosts."""

@@ -30,6 +30,7 @@ PKCS11_SETTINGS = "/etc/ssod/token.toml"
 SEALING_DROPIN = "/etc/systemd/system/ssod.service.d/sealing.conf"
 # systemd has a link here for each unit that runs.
 RUNNING_UNIT = "/run/systemd/units/invocation:{}.service"
+CREDENTIAL_PROBE = "systemd-run --quiet --collect --wait --pipe -p SetCredential=probe:x sh -c 'test -s ${CREDENTIALS_DIRECTORY}/probe || echo lost'"
 
 
 def read_platform(shell: Shell) -> Fields:
@@ -49,7 +50,14 @@ def read_platform(shell: Shell) -> Fields:
         "enforces_selinux": read_file("/sys/fs/selinux/enforce") == b"1",
         "is_fips": read_file("/proc/sys/crypto/fips_enabled").strip() == b"1",
         "fapolicyd_blocks": os.path.lexists(RUNNING_UNIT.format("fapolicyd")) and not shell("grep -rlF /opt/ssod /etc/fapolicyd"),
+        "loses_credentials": has_private_run(read_file("/proc/1/mountinfo").decode(errors="replace")) and shell(CREDENTIAL_PROBE) == "lost",
     }
+
+
+def has_private_run(mountinfo: str) -> bool:
+    """Whether a mount that a unit makes below /run stays hidden from others. That is so in many containers, and breaks systemd's credentials."""
+    mounts = [fields for fields in map(str.split, mountinfo.splitlines()) if fields[4] == "/run"]
+    return bool(mounts) and not any(field.startswith("shared:") for field in mounts[-1][6:])
 
 
 def read_parts(has_postgresql: bool) -> list[str]:

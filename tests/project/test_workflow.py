@@ -20,4 +20,5 @@ def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
     nightly = workflow["jobs"]["nightly"]["strategy"]["matrix"]["scenario"]
     scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml") if not file.parent.is_symlink()]
     assert "package" in workflow["jobs"]["parts"]["strategy"]["matrix"]["part"], "it runs the scenario default"
-    assert sorted([*nightly, *IN_CI, "default"]) == sorted(scenarios)
+    assert "molecule test -s containers" in workflow["jobs"]["containers"]["steps"][-1]["run"]
+    assert sorted([*nightly, *IN_CI, "default", "containers"]) == sorted(scenarios)

@@ -91,8 +91,10 @@ def platform_errors(host: HostPlatform) -> list[str]:
     if found is None:
         return [] if host.is_set_up and not host.platform["is_assumed"] else [_unknown_platform_error(host)]
     row, errors = found[0], []
-    if _has_old_systemd(host.platform) and "sso_servers" in host.group_names and not host.is_set_up:
-        errors.append(f"{runs} with systemd {host.platform['systemd']}, and ssod needs systemd {MIN_SYSTEMD}: use {_list(PLATFORMS)}")
+    if "sso_servers" in host.group_names and not host.is_set_up:
+        if _has_old_systemd(host.platform):
+            errors.append(f"{runs} with systemd {host.platform['systemd']}, and ssod needs systemd {MIN_SYSTEMD}: use {_list(PLATFORMS)}")
+        errors += _container_errors(host)
     if not row.has_pacemaker and (groups := sorted({"sso_cluster", "sso_quorum_device"} & set(host.group_names))):
         errors.append(
             f"{runs} and is in group {groups[0]}, but Holdfast runs Pacemaker only on {_list(each for each in PLATFORMS if each.has_pacemaker)}:"
@@ -111,6 +113,19 @@ def platform_errors(host: HostPlatform) -> list[str]:
     if host.lacks_rclone and "sso_servers" in host.group_names and not host.platform["os"]["rclone_packages"]:
         errors.append(f"{runs}, which has no package of rclone, and sso_snapshot_places names a remote: install rclone there, for example from EPEL")
     return errors
+
+
+def _container_errors(host: HostPlatform) -> t.Iterator[str]:
+    if host.platform.get("loses_credentials"):
+        yield (
+            f"systemd on {host.name} passes no credential to a unit, because /run is a private mount, as in a container. ssod gets its sealing key"
+            " that way: run `mount --make-rshared /run` there, best before systemd starts (docs/guide/test-in-containers.md)"
+        )
+    if host.platform.get("loses_files_in_memory"):
+        yield (
+            f"Ansible's connection to {host.name} cannot copy a file into /dev/shm, which keeps the passphrase off the disk: for a container of"
+            " podman, set `ansible_user: root`. Otherwise, connect with ssh (docs/guide/test-in-containers.md)"
+        )
 
 
 def platform_warnings(platform: t.Mapping[str, t.Any], name: str, has_selinux_choice: bool, is_server: bool = True, is_set_up: bool = False) -> list[str]:

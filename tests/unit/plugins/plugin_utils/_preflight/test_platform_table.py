@@ -10,6 +10,7 @@ import pathlib
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._host_state import has_private_run
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import platforms
 
 ALL_GROUPS = ["sso_servers", "sso_database", "sso_cluster", "sso_monitoring"]
@@ -59,6 +60,21 @@ def test_on_a_server_that_is_set_up_an_old_systemd_is_a_warning() -> None:
     assert errors(platform, ["sso_servers"], is_set_up=True) == ""
     assert ["has systemd 249" in each for each in platforms.platform_warnings(platform, "h1", False, is_set_up=True)] == [True]
     assert platforms.platform_warnings(platform, "h1", False, is_server=False, is_set_up=True) == []
+
+
+@pytest.mark.parametrize(("obstacle", "remedy"), [("loses_credentials", "mount --make-rshared /run"), ("loses_files_in_memory", "ansible_user: root")])
+def test_container_that_cannot_become_a_server_is_refused_with_the_remedy(obstacle: str, remedy: str) -> None:
+    platform = describe("debian 13", **{obstacle: True})
+    assert remedy in errors(platform, ["sso_servers"])
+    assert errors(platform, ["sso_database"]) == errors(platform, ["sso_servers"], is_set_up=True) == ""
+
+
+@pytest.mark.parametrize(
+    ("tags", "is_private"), [([], False), (["shared:5"], False), (["master:2 shared:5"], False), ([""], True), (["master:2"], True), (["shared:5", ""], True)]
+)
+def test_topmost_mount_of_run_decides_whether_credentials_are_tried(tags: list[str], is_private: bool) -> None:
+    mounts = ["20 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw", *(f"21 20 0:9 / /run rw,nosuid {each} - tmpfs tmpfs rw" for each in tags)]
+    assert has_private_run("\n".join(mounts)) == is_private
 
 
 def test_only_a_server_needs_rclone() -> None:
