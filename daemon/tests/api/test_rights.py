@@ -273,7 +273,7 @@ def server_with_own_role(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Ser
         m1 = set_up(new_fleet(), partial(with_own_user, role))
         m1.stop()
         m1.config.write_text(m1.config.read_text().replace(f"{json.dumps(OWN_GROUP)}, ", ""))
-        m1.start()
+        m1.start_until_ready()
         wait_for(lambda: m1.status()["can_encrypt"], "m1 is the master again")
         return m1
 

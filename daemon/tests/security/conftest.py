@@ -24,7 +24,7 @@ def environment(tmp_path_factory: pytest.TempPathFactory, authority: Authority) 
         s1 = fleet["s1"]
         s1.stop()
         s1.config.write_text(s1.config.read_text().replace(f'"{OWN_GROUP}", ', ""))
-        s1.start()
+        s1.start_until_ready()
         wait_for(lambda: s1.status()["can_encrypt"], "s1 can encrypt")
         yield fleet
     finally:

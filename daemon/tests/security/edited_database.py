@@ -141,7 +141,7 @@ class Scene:
         for server in servers:
             server.start(wait=False)
         for server in servers:
-            server.wait_until_it_answers()
+            server.wait_until_ready()
         for server in servers:
             wait_for(lambda server=server: server.status()["can_encrypt"], f"{server.name} can encrypt")
 

@@ -105,7 +105,7 @@ def test_edits_are_void_on_a_server_that_joins_later(edited: Edited) -> None:
     s3 = fleet.servers.pop()
     s3.enrol(through=edited.scene.m1)
     try:
-        s3.start()
+        s3.start_until_ready()
         wait_for(lambda: s3.status()["can_encrypt"], "s3 can encrypt")
         assert edited.working(s3, LASTING) == []
     finally:

@@ -130,6 +130,7 @@ file = "{self.audit}"
         # The variables that systemd would set.
         self.environment: dict[str, str] = {}
         self.process: subprocess.Popen[bytes] | None = None
+        self._earlier_starts = 0
 
     def configure(self, section: str, lines: str) -> None:
         """Replace the section with this name, from the next start on."""
@@ -150,6 +151,7 @@ file = "{self.audit}"
 
     def start(self, *, wait: bool = True) -> Server:
         with self.log.open("ab") as log:
+            self._earlier_starts = self.count_starts()
             command = [sys.executable, *self.program, "--config", str(self.config)]
             self.process = self.popen(command, stderr=log, stdout=log, env=os.environ | self.environment)
         if wait:
@@ -159,11 +161,15 @@ file = "{self.audit}"
     def wait_until_it_answers(self) -> None:
         wait_for(self.answers, f"{self.name} answers")
 
+    def wait_until_ready(self) -> None:
+        """Wait until the server tells systemd that it is ready. It answers earlier, and may even say that it can encrypt. But it
+        may not have opened its local copy then, and may not know the roles that are stored in the database.
+        """
+        self.wait_until_it_answers()
+        wait_for(lambda: self.count_starts() > self._earlier_starts, f"{self.name} is ready")
+
     def start_until_ready(self) -> Server:
-        """A server answers before it tells systemd that it is ready. Until then, it may not have opened its local copy."""
-        before = self.count_starts()
-        self.start()
-        wait_for(lambda: self.count_starts() > before, f"{self.name} is ready")
+        self.start(wait=False).wait_until_ready()
         return self
 
     def count_starts(self) -> int:
