@@ -1,15 +1,12 @@
 # What each part of scripts/test runs. scripts/test sources this file, and runs each part in a subshell.
 # shellcheck shell=bash
 
-QUICK_PACKAGES=(python3 python3-venv git postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus
-  prometheus-alertmanager)
-OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2fsprogs nghttp2-client shellcheck
-  default-jdk-headless nginx-light bubblewrap faketime)
+# The quick tests need only Python, and the git with which this clone was made.
+QUICK_PACKAGES=(python3 python3-venv git)
+OTHER_PACKAGES=(postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus prometheus-alertmanager
+  systemd-container mmdebstrap iproute2 iptables openssh-client e2fsprogs nghttp2-client shellcheck default-jdk-headless nginx-light bubblewrap faketime)
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
-
-# The daemon's tests that start, kill and restore many servers, real or simulated.
-PROCESS_TESTS=(tests/{processes,local_copy,history} tests/released/test_released_data.py tests/security/test_edited_{environment,rows}.py)
 
 # install_packages STEP...: install the Debian packages that these steps need.
 install_packages() {
@@ -27,9 +24,7 @@ use() {
 # part NAME: run it.
 part() {
   case $1 in
-    quick-*) _pytest "$1" -m "not slow" "${PROCESS_TESTS[@]/#/--ignore=}" ;;
-    processes) _pytest processes-daemon -m "not slow" "${PROCESS_TESTS[@]}" ;;
-    slow-*) _pytest "$1" -m slow ;;
+    quick-* | medium-* | slow-*) _pytest "$1" --tier "${1%-*}" ;;
     unit-*) _pytest "$1" ;;
     python-*) _python "${1#python-}" ;;
     molecule-containers) _containers ;;
@@ -81,7 +76,7 @@ _unpinned() {
   _molecule default
 }
 
-# _python VERSION: run the daemon's quick tests with a Python that Debian does not have.
+# _python VERSION: run the daemon's quick and medium tests with a Python that Debian does not have.
 _python() {
   local python
   python=$(_conda_python "$1")

@@ -9,14 +9,13 @@ import gc
 import os
 import signal
 import sys
-from collections.abc import Callable, Iterator
-from pathlib import Path
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import pytest
 import waiting
 from hypothesis import HealthCheck, settings
-from needs import find_program, require
+from needs import require
 
 if TYPE_CHECKING:
     from pki import Authority
@@ -72,14 +71,3 @@ def postgres() -> Iterator[Postgres]:
     require("postgres")
     with running_postgres() as cluster:
         yield cluster
-
-
-@pytest.fixture(scope="module")
-def any_database(request: pytest.FixtureRequest) -> Callable[[Path], str]:
-    """Returns the URL of a new, empty database for tests that work with both engines. This is PostgreSQL if it is installed, and
-    otherwise a SQLite file in the given directory.
-    """
-    if find_program("postgres") is None:
-        return lambda directory: f"sqlite:///{directory}/sso.db"
-    postgres = request.getfixturevalue("postgres")
-    return lambda _directory: postgres.url()

@@ -32,6 +32,7 @@ def test_generated_files_are_up_to_date() -> None:
     assert result.returncode == 0, result.stderr
 
 
+@pytest.mark.medium
 def test_a_new_variable_needs_only_its_declaration(copy: Path) -> None:
     specification = copy / "roles/server/meta/argument_specs.yml"
     document = yaml.safe_load(specification.read_text())

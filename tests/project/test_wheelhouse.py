@@ -15,6 +15,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+pytestmark = pytest.mark.medium
+
 PROJECT = Path(__file__).parents[2]
 # A fake pip. Its wheel of ssod is the source of `ssod/__init__.py` with a comment, so a test can get different wheels from the same sources.
 # The real pip does that too if the umask or the version of setuptools differs.

@@ -7,6 +7,7 @@ import io
 import json
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -15,6 +16,8 @@ import zipfile
 from pathlib import Path
 
 import pytest
+
+pytestmark = pytest.mark.medium
 
 PROJECT = Path(__file__).parents[2]
 BUILDER = PROJECT / "roles/server/files/wheelhouse"
@@ -44,6 +47,9 @@ class Place:
 
     def __init__(self, path: Path) -> None:
         self.path, self.archive = path, path / "wheels.tar"
+
+    def fill(self) -> None:
+        path = self.path
         (path / "daemon/src/ssod").mkdir(parents=True)
         (path / "daemon/src/ssod/__init__.py").write_text('__version__ = "1.0.0"\n')
         (path / "daemon/src/ssod/main.py").write_text("pass\n")
@@ -79,8 +85,17 @@ def read_members(path: Path) -> Members:
         return {each.name: tar.extractfile(each).read() for each in tar}
 
 
+@pytest.fixture(scope="module")
+def original(tmp_path_factory: pytest.TempPathFactory) -> Place:
+    made = Place(tmp_path_factory.mktemp("original"))
+    made.fill()
+    return made
+
+
 @pytest.fixture
-def place(tmp_path: Path) -> Place:
+def place(original: Place, tmp_path: Path) -> Place:
+    """A copy that the test may change."""
+    shutil.copytree(original.path, tmp_path, dirs_exist_ok=True)
     return Place(tmp_path)
 
 

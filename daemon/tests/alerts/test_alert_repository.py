@@ -42,6 +42,7 @@ def start_alert(events: AlertRepository) -> SentAlert:
     return told
 
 
+@pytest.mark.medium
 def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[], Database]) -> None:
     """This holds for its beginning and for its end, and also for an event that was reported before and still has a row."""
     databases = [open_database() for _ in range(20)]

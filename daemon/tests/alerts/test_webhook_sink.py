@@ -21,6 +21,8 @@ from webhook_server import running_webhook
 from ssod.alerts.webhook_sink import WebhookSink
 from ssod.common.ports import AlertDeliveryFailed
 
+pytestmark = pytest.mark.medium
+
 Post = Callable[..., None]
 
 

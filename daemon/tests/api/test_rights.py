@@ -12,7 +12,6 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import cache, partial
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,6 +20,7 @@ from api_tables import documented_operations
 from databases import create_schema
 from openapi_spec import operation
 from pki import Authority
+from postgres import Postgres
 from servers import OWN_GROUP, OWN_USER, Fleet, Server
 from waiting import wait_for
 
@@ -240,12 +240,10 @@ def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Se
 
 
 @pytest.fixture(scope="module")
-def new_fleet(
-    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
-) -> Iterator[Callable[[], Fleet]]:
+def new_fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[Callable[[], Fleet]]:
     def make() -> Fleet:
         root = tmp_path_factory.mktemp("rights")
-        fleet = Fleet(root, authority, any_database(root))
+        fleet = Fleet(root, authority, postgres.url())
         stack.callback(fleet.stop)
         return fleet
 
@@ -256,6 +254,16 @@ def new_fleet(
 @pytest.fixture(scope="module")
 def m1(new_fleet: Callable[[], Fleet]) -> Server:
     return set_up(new_fleet())
+
+
+@pytest.fixture(scope="module")
+def m1_on_sqlite(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Server]:
+    root = tmp_path_factory.mktemp("rights")
+    fleet = Fleet(root, authority, f"sqlite:///{root}/sso.db")
+    try:
+        yield set_up(fleet)
+    finally:
+        fleet.stop()
 
 
 def with_own_user(role: Role, body: Any) -> Any:
@@ -281,10 +289,9 @@ def server_with_own_role(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Ser
 
 
 @pytest.fixture(scope="module")
-def issued(m1: Server) -> dict[str, Files]:
-    directory = m1.root / "callers"
-    directory.mkdir()
-    return {name: m1.authority.issue(directory, name) for name in USERS.values()}
+def issued(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> dict[str, Files]:
+    directory = tmp_path_factory.mktemp("callers")
+    return {name: authority.issue(directory, name) for name in USERS.values()}
 
 
 def is_forbidden(server: Server, method: str, path: str, body: Any, uid: int, files: Files | None) -> bool:
@@ -321,6 +328,16 @@ def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
     user = USERS[role]
     forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if listener == "tls" else None)
     assert forbidden == (role not in ROLES_BY_RIGHT[act])
+
+
+@pytest.mark.parametrize("right", ROLES_BY_RIGHT)
+def test_first_operation_of_each_right_is_allowed_only_for_its_roles(
+    m1_on_sqlite: Server, issued: dict[str, Files], right: str
+) -> None:
+    """This is the part of the table that the quick tests run."""
+    _, method, path, body = next(each for each in OPERATIONS if each[0] == right)
+    allowed = {role for role in Role if not is_forbidden(m1_on_sqlite, method, path, body, os.getuid(), issued[USERS[role]])}
+    assert allowed == set(ROLES_BY_RIGHT[right])
 
 
 @each_operation

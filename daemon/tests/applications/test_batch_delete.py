@@ -164,6 +164,7 @@ def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepo
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
 
 
+@pytest.mark.needs("postgres")
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
 def test_deletion_does_not_block_other_transactions(
     repository: ApplicationRepository, open_database: Callable[[], Database], database: Database

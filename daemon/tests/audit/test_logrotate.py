@@ -18,7 +18,7 @@ from pathlib import Path
 
 import jinja2
 import pytest
-from needs import find_program, require
+from needs import find_program
 
 from ssod.audit.files import find_audit_log_files, read_log_file_lines
 from ssod.audit.writer import AuditWriter
@@ -52,7 +52,6 @@ def verify_log(log: Path, last: int) -> list[str]:
 
 
 def zstd(content: bytes) -> bytes:
-    require("zstd")
     command = ["zstd", "-qc"]
     return subprocess.run(command, input=content, stdout=subprocess.PIPE, check=True).stdout
 
@@ -65,7 +64,7 @@ def zstd(content: bytes) -> bytes:
         pytest.param("audit.log-2026w50", "audit.log-2026w51", id="dateformat with a letter"),
         pytest.param("audit.log.1797612499.bz2", "audit.log.1797698899", id="seconds, bzip2"),
         pytest.param("audit.log.10.xz", "audit.log.9.xz", id="start, xz"),
-        pytest.param("audit.log-20261217.zst", "audit.log-20261218.zst", id="zstd"),
+        pytest.param("audit.log-20261217.zst", "audit.log-20261218.zst", id="zstd", marks=pytest.mark.needs("zstd")),
         pytest.param("audit-20261217.log.gz", "audit-20261218.log", id="extension"),
         pytest.param("audit.log.2.old.gzip", "audit.log.1.old", id="addextension, compressext"),
         pytest.param("old/audit.log-20261217.gz", "old/audit.log-20261218", id="olddir"),

@@ -353,6 +353,7 @@ def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, open_wr
     assert audit.recent_lines[-1].act == "encrypt"
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("compressed", [False, True])
 def test_file_without_line_ends_is_read_in_small_pieces(open_writer: OpenWriter, log: Path, compressed: bool) -> None:
     """A power cut can fill a file with more zeros than fit into memory."""

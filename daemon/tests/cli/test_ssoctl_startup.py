@@ -26,6 +26,7 @@ def test_common_commands_do_not_load_database_or_cryptography_modules(ssoctl: Ss
     assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvloop", "pyrage", "httpcore"}
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("command", sorted(COMMAND_LOCATIONS))
 def test_only_the_delivery_service_loads_the_python_client(ssoctl: Ssoctl, command: str) -> None:
     """The client loads asyncio, ssl and http.client, which slow down the start of every command that imports it."""

@@ -93,6 +93,7 @@ def start_servers(tmp_path: Path, stack: ExitStack, answers: list[dict[str, Any]
     return tmp_path / "client.toml"
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("reader", [blocking_client, asynchronous_client, ssoctl, deliveries])
 @pytest.mark.parametrize("case", CASES)
 def test_reader_follows_the_rule(case: str, reader: Callable[[Path, ExitStack], Reader], tmp_path: Path, stack: ExitStack) -> None:

@@ -15,6 +15,8 @@ from ssod.core.ha.state import Mastership
 from ssod.daemon.pollers import DB_POLL_INTERVAL_LISTENING, DB_POLL_INTERVAL_MASTER, DatabasePoller
 from ssod.db.database import Database
 
+pytestmark = pytest.mark.medium
+
 
 class PollerHarness:
     """An attached server that gets notifications. Each read of the database lasts until the test ends it."""

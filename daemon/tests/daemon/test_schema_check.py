@@ -12,6 +12,8 @@ from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 
+pytestmark = pytest.mark.medium
+
 
 def test_check_is_repeated_after_an_unexpected_exception(tmp_path: Path) -> None:
     create_schema(url := f"sqlite:///{tmp_path}/sso.db")

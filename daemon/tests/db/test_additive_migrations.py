@@ -63,6 +63,7 @@ def incompatibilities_of(url: str, before: str, after: str) -> list[str]:
         engine.dispose()
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize(("before", "after"), [pair for pair in pairwise(REVISIONS) if pair[0] >= OLDEST_TOLERATED])
 def test_migration_only_adds_what_older_versions_can_ignore(empty_url: str, before: str, after: str) -> None:
     """It may add tables that do not refer to older ones, nullable columns, and indexes that refuse nothing."""

@@ -113,6 +113,7 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
         assert announced_changes == expected, number
 
 
+@pytest.mark.needs("postgres")
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
 def test_postgresql_notifies_listeners(database: Database, open_database: Callable[[], Database]) -> None:
     """The notification contains only names, and each change is reported once."""

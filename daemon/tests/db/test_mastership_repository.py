@@ -32,6 +32,7 @@ def _confirmed(database: Database, server: str, epoch: int) -> Environment:
     return EnvironmentRepository(database).read()
 
 
+@pytest.mark.medium
 def test_only_one_of_twenty_simultaneous_activations_succeeds(
     environment: EnvironmentRepository, open_database: Callable[[], Database]
 ) -> None:

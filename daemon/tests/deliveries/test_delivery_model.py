@@ -15,6 +15,8 @@ from delivery_world import FILES, Settings, World
 
 from ssod.deliveries.group import RetryRequested
 
+pytestmark = pytest.mark.medium
+
 EPISODES = 8
 # Longer than the longest pause between two attempts, and the watch after it (seconds).
 PATIENCE = 400

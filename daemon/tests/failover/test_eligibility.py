@@ -18,6 +18,8 @@ from ssod.db.records import EnvironmentRead
 from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
 from ssod.failover.eligibility import ClusterScore
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 

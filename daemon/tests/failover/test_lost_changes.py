@@ -28,6 +28,8 @@ from ssod.errors import ActivationRefused, DatabaseRolledBack, DatabaseUnavailab
 from ssod.schemas.applications import Field
 from ssod.schemas.local_copy import NewerRows
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 JOB = Certificate("job", "c" * 64, "9", START_TIME + timedelta(days=99))
 

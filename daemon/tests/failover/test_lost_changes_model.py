@@ -21,6 +21,8 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.state import Mastership
 from ssod.errors import SsodError
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 NAMES = ("m1", "m2", "m3", "s1", "s2")

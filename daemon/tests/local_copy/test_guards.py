@@ -63,6 +63,7 @@ def test_only_a_standby_lends_only_to_an_enrolled_server_and_only_with_an_audit_
     on_site(scenario)
 
 
+@pytest.mark.quick
 def test_no_server_gives_the_keyring_to_an_enrolment_whose_signature_it_cannot_check(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         m1, m2 = site["m1"], site["m2"]

@@ -6,13 +6,13 @@ import json
 import os
 import pwd
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 from api_requests import Files
 from databases import create_schema
 from pki import Authority
+from postgres import Postgres
 from servers import OWN_GROUP, Fleet, Server
 
 ME = f"user:{pwd.getpwuid(os.getuid()).pw_name}"
@@ -22,9 +22,9 @@ TICKETS = {"tickets_allowed": True, "tickets_validated": False}
 
 
 @pytest.fixture(scope="module")
-def fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]) -> Iterator[Fleet]:
+def fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[Fleet]:
     root = tmp_path_factory.mktemp("mappings")
-    url = any_database(root)
+    url = postgres.url()
     create_schema(url)
     fleet = Fleet(root, authority, url)
     fleet.add("m1", administrators=["certificate:admin"])

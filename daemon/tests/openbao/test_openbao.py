@@ -11,15 +11,15 @@ import pwd
 import signal
 import socket
 import struct
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from http.client import HTTPConnection
-from pathlib import Path
 from typing import Any
 
 import pytest
 from api_requests import Files, acting_as
 from databases import create_schema
 from pki import Authority
+from postgres import Postgres
 from servers import Fleet, Server
 from waiting import LIMIT
 
@@ -64,10 +64,10 @@ class Client:
 
 @pytest.fixture(scope="module")
 def server_and_port(
-    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
+    tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres
 ) -> Iterator[tuple[Server, int]]:
     root = tmp_path_factory.mktemp("openbao")
-    url = any_database(root)
+    url = postgres.url()
     create_schema(url)
     fleet = Fleet(root, authority, url)
     fleet.add("m1")

@@ -68,6 +68,7 @@ def passphrase_backup(fleet_without_backup: Fleet) -> Any:
     return fleet_without_backup["m1"].ok("POST", "/v1/secret/backup", {"passphrase": PASSPHRASE, "reminder": "the horse"})
 
 
+@pytest.mark.quick
 def test_encryption_requires_a_verified_backup(m1: Server, m2: Server, passphrase_backup: Any) -> None:
     """No server encrypts, even if a backup was created but never verified. After the verification, all servers encrypt."""
     for server in (m1, m2):
@@ -266,6 +267,7 @@ def test_wrong_passphrase_is_not_reported_as_a_damaged_backup(m2: Server) -> Non
     assert "about.json" in refusal["next"]
 
 
+@pytest.mark.quick
 def test_standby_without_a_keyring_gets_it_from_a_backup(fleet_without_backup: Fleet, m1: Server, m2: Server) -> None:
     """If the master is lost and the standby has no sealed copy, a restore makes the standby ready for a promotion."""
     backup = base64.b64encode(back_up(m1)).decode()

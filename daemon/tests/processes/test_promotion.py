@@ -46,6 +46,7 @@ def check_a_plain_server_that_borrows(s1: Server, ciphertext: str) -> None:
     assert not s1.sealed.exists()
 
 
+@pytest.mark.quick
 def test_promoted_standby_replaces_a_killed_master(fleet: Callable[..., Fleet]) -> None:
     """Without the master, all servers decrypt and none encrypts, even after a restart. A standby is promoted, and the old master
     comes back and follows it.

@@ -8,7 +8,6 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -31,10 +30,8 @@ def automatic(server: Server) -> None:
 
 
 @pytest.fixture(scope="module")
-def environment(
-    shared_fleet: Callable[..., Fleet], any_database: Callable[[Path], str], tmp_path_factory: pytest.TempPathFactory
-) -> Fleet:
-    return shared_fleet("m1", "m2", "m3", "s1", url=any_database(tmp_path_factory.mktemp("database")), prepare=automatic)
+def environment(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
+    return shared_fleet("m1", "m2", "m3", "s1", url=postgres.url(), prepare=automatic)
 
 
 @pytest.fixture

@@ -31,6 +31,8 @@ from ssod.db.signing.tables import SIGNED_TABLES
 from ssod.deliveries.state import read_state
 from ssod.failover.repository import read_standby_reports
 
+pytestmark = pytest.mark.medium
+
 ENVIRONMENTS = [release / engine for release in RELEASES for engine in ("postgresql", "sqlite")]
 # The first release was recorded with one server only.
 WITH_STANDBYS = [released for released in ENVIRONMENTS if released.parent.name != "37b3534"]

@@ -24,6 +24,8 @@ from ssod.errors import DatabaseRolledBack, Forbidden, InvalidValue, NoKeyring, 
 from ssod.recovery.repository import RecoveryRepository
 from ssod.schemas.applications import Field
 
+pytestmark = pytest.mark.medium
+
 TIME = f"{START_TIME:%Y-%m-%d %H:%M:%S.%f}"
 BOB_AS_ADMINISTRATOR = {"role": "sso_administrator", "principal": "user:bob"}
 

@@ -25,6 +25,8 @@ from ssod.export.document import ApplicationEntry, ImportRequest, RoleEntry, Uni
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType, Field
 
+pytestmark = pytest.mark.medium
+
 
 def test_a_restore_brings_back_only_the_users_that_nobody_has_removed(run: Run) -> None:
     """A plain server removes Bob while the master is down. A standby keeps that, and passes it on."""

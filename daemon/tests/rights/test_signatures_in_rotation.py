@@ -15,6 +15,8 @@ from ssod.errors import NoKeyring
 from ssod.mappings.service import MappingSpec
 from ssod.secret.backup import BackupDecryptionKey, encrypt_backup
 
+pytestmark = pytest.mark.medium
+
 
 def signing_keys(timeline: Timeline) -> set[object]:
     queries = [f"SELECT substr(signature, 2, 16) FROM {table} WHERE signature IS NOT NULL" for table in SIGNED_TABLES]  # noqa: S608

@@ -24,6 +24,8 @@ from ssod.rotation.old_versions import OldVersionRepository, OldVersionUpdate
 from ssod.rotation.repository import RotationRepository, ValuePlace
 from ssod.rotation.signatures import SignatureRepository
 
+pytestmark = pytest.mark.medium
+
 Play = Callable[[Scenario], None]
 
 

@@ -248,6 +248,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     assert SyncRepository(database).read_with_servers().stored.tags == prunes(OLD)
 
 
+@pytest.mark.needs("postgres")
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
 def test_re_encryption_skips_locked_values(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ConfigRepository, database: Database

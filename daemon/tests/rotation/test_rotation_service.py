@@ -21,6 +21,8 @@ from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefus
 from ssod.rotation.service import UNKNOWN_AGE, SecretKeptFromPrune
 from ssod.schemas.applications import Field
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
@@ -214,6 +216,7 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
     run(scenario)
 
 
+@pytest.mark.quick
 def test_re_encrypted_values_stay_readable(run: Run) -> None:
     """The old values are re-encrypted in batches of one. A second run finds nothing."""
 

@@ -21,6 +21,8 @@ from ssod.seal.keys import SealingKeyUnavailable
 from ssod.seal.pkcs11_token import Pkcs11SealingKey, Pkcs11TokenConfig
 from ssod.seal.sealed_file import SEALED_COPY_MAGIC_V2, SealedCopy, UnsealError
 
+pytestmark = pytest.mark.needs("softhsm2-util")
+
 HOLDFAST = Pkcs11TokenConfig(MODULE, "holdfast", "holdfast m1")
 
 

@@ -24,6 +24,8 @@ from ssod.core.crypto.signature import Signature, seal_signature
 from ssod.db.schema import metadata
 from ssod.db.signing.tables import ROLE_MEMBERS
 
+pytestmark = pytest.mark.medium
+
 
 @pytest.fixture(scope="module")
 def scene(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Scene]:

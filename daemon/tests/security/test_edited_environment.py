@@ -28,6 +28,8 @@ from row_edits import ANN, CASES, MALLORY, NOWHERE, App, as_administrator, enrol
 from servers import OWN_GROUP, OWN_USER, Server
 from waiting import wait_for
 
+pytestmark = pytest.mark.medium
+
 
 @pytest.fixture(scope="module", params=ENGINES)
 def scene(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Scene]:

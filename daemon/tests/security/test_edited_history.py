@@ -11,6 +11,8 @@ from edited_database import ENGINES, PASSWORD, Scene, running_scene
 from pki import Authority
 from row_edits import MALLORY, App, only
 
+pytestmark = pytest.mark.medium
+
 
 @pytest.fixture(scope="module", params=ENGINES)
 def scene(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Scene]:

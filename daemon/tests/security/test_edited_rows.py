@@ -24,6 +24,8 @@ from servers import IDENTITY, Fleet, Server, back_up
 from units import ask
 from waiting import wait_for
 
+pytestmark = pytest.mark.medium
+
 LASTING = [name for name, case in CASES.items() if not case.needs_memory]
 # Only the server that has deleted a row is certain to know that. The others learn it from an announcement.
 UNKNOWN_TO_S1 = {"deleted_configuration", "deleted_mapping"}

@@ -17,6 +17,8 @@ from ssod.core.crypto.envelope import envelope_from_text
 from ssod.core.crypto.keyring import Keyring
 from ssod.mappings.service import credential_place
 
+pytestmark = pytest.mark.medium
+
 Programs = Callable[[str], Program]
 PASSWORD = "password-4c1e"
 ANN, ADMINISTRATOR = "certificate:ann", "certificate:admin"

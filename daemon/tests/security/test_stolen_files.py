@@ -16,6 +16,8 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.seal.provider import load_sealing_keys
 from ssod.seal.sealed_file import SealedCopy
 
+pytestmark = pytest.mark.medium
+
 
 def test_disk_has_the_sealed_copy_and_the_key_that_opens_it(environment: Fleet, tmp_path: Path) -> None:
     m1 = environment["m1"]

@@ -84,6 +84,7 @@ def unpack(file: Path, opener: BackupDecryptionKey | None = None) -> Path:
     return output
 
 
+@pytest.mark.medium
 def test_snapshot_of_format_1_opens_with_shares_and_decrypts(place: Path) -> None:
     shares = [each.decode() for each in split_into_shares(str(IDENTITY).encode(), 2, ["ann", "bob"])]
     output = unpack(place / name_of_day(1), BackupDecryptionKey(shares=shares))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from pathlib import Path
 
 import psycopg
 import pytest
@@ -15,14 +14,12 @@ from servers import Fleet, Server
 
 
 @pytest.fixture(scope="module")
-def api_fleet(
-    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
-) -> Iterator[Fleet]:
+def api_fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[Fleet]:
     """The master `m1`. Its administrators are the tests' own group and `certificate:admin`. They may use both applications, `app`
     and `App`.
     """
     root = tmp_path_factory.mktemp("edge")
-    url = any_database(root)
+    url = postgres.url()
     create_schema(url)
     fleet = Fleet(root, authority, url)
     fleet.add("m1", administrators=["certificate:admin"])

@@ -1,7 +1,7 @@
 """A pytest plugin that skips a test if this machine lacks something that the test needs. The daemon and the collection share it.
 
-Mark a test with `@pytest.mark.needs("age")`, or call `require("age")` in a fixture. The end of a run lists each reason once, with
-its count. With HOLDFAST_SKIPS=fail, every skip is a failure.
+Mark a test with `@pytest.mark.needs("age")`. A fixture can call `require("age")`, but its tests must not be quick (tiers.py).
+The end of a run lists each reason once, with its count. With HOLDFAST_SKIPS=fail, every skip is a failure.
 """
 
 from __future__ import annotations
@@ -92,7 +92,7 @@ def require(*needs: str) -> None:
             pytest.skip(f"needs {need}: {advice}")
 
 
-def _item_needs(item: pytest.Item) -> list[str]:
+def needs_of(item: pytest.Item) -> list[str]:
     return [need for mark in item.iter_markers("needs") for need in mark.args]
 
 
@@ -108,19 +108,12 @@ def _fail_if_skipped(report: Report) -> Report:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "slow: not one of the quick tests, because it takes long or needs root")
     config.addinivalue_line("markers", "needs(NAME, ...): skipped without these programs, or without root")
-
-
-def pytest_itemcollected(item: pytest.Item) -> None:
-    """A test that needs root is slow, so that the quick tests are the same for every user."""
-    if "root" in _item_needs(item):
-        item.add_marker("slow")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    require(*_item_needs(item))
+    require(*needs_of(item))
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

@@ -18,6 +18,8 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.release import __version__ as ansible_version
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
+pytestmark = pytest.mark.medium
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 HIDES = tuple(map(int, ansible_version.split(".")[:2])) >= (2, 22)
 STORED = {

@@ -15,6 +15,8 @@ import typing as t
 
 import pytest
 
+pytestmark = pytest.mark.medium
+
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 INVENTORY = "[sso_servers]\nm1\nm2\n[sso_cluster]\nm1\nm2\n[sso_database]\nm1\n[sso_clients]\nweb1\n"
 

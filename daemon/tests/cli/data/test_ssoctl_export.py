@@ -123,6 +123,7 @@ def test_import_accepts_an_export(export_ssod: FakeSsod, import_ssod: FakeSsod, 
     ]
 
 
+@pytest.mark.medium
 def test_import_sends_a_large_store_in_parts(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The parts are limited by number and size. The settings of users are sent with their mapping."""
     many = [ALICE | {"principal": f"user:{number}"} for number in range(1200)]
@@ -265,6 +266,7 @@ ALIAS_BOMB = "format: holdfast store 1\nroles:\n- members: &a [x]\n"
 ALIAS_BOMB += "".join(f"- members: &{after} [{f'*{name}, ' * 10}]\n" for name, after in pairwise("abcdefghijk"))
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("text", "words"),
     [
@@ -353,6 +355,7 @@ def test_import_accepts_an_export_that_was_edited_by_hand(
     assert export_ssod is import_ssod
 
 
+@pytest.mark.medium
 def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
     """This also holds for a store from a pipe."""
     many = (ALICE | {"principal": f"user:{number}", "ciphertexts": {"password": "x" * 2000}} for number in range(5000))

@@ -345,6 +345,7 @@ def test_load_continues_after_a_faulty_line_is_corrected(store: Store, ssoctl: S
     assert [len(batch) for batch in store.batches] == [1000, 500]
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("change", ["first line", "shorter", "other application", "damaged"])
 def test_load_refuses_progress_that_does_not_match(
     store: Store, ssoctl: Ssoctl, tmp_path: Path, fake: FakeSsod, change: str

@@ -110,6 +110,7 @@ def test_cluster_commands_use_the_socket_from_the_environment(monkeypatch: pytes
 BRIEF_COMMANDS = [words for words in FAST_COMMANDS if "--brief" in words]
 
 
+@pytest.mark.medium
 def test_brief_commands_print_the_same_as_full_commands(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers |= {"POST /v1/master/activate": ACTIVATED, "POST /v1/master/deactivate": DEACTIVATED}
     for words in BRIEF_COMMANDS:

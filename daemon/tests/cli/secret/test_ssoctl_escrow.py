@@ -14,7 +14,6 @@ from pathlib import Path
 import pyrage
 import pytest
 from fake_ssod import FakeSsod, problem
-from needs import require
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT, KEY
 
@@ -37,7 +36,6 @@ MATCHING_BACKUP = {
 @pytest.fixture
 def holders(tmp_path: Path) -> dict[str, str]:
     """The recipients of three people by name. Their identities are in NAME.key."""
-    require("age")
     found = {}
     for name in ("alice", "bob", "carol"):
         key = tmp_path / f"{name}.key"
@@ -57,6 +55,7 @@ def decrypt_share(directory: Path, name: str) -> bytes:
     return subprocess.run(command, check=True, capture_output=True).stdout
 
 
+@pytest.mark.needs("age")
 def test_enough_shares_decrypt_data_for_the_recipient(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
     directory = tmp_path / "escrow"
     assert create_shares(ssoctl, holders, directory) == 0
@@ -74,6 +73,7 @@ def test_enough_shares_decrypt_data_for_the_recipient(ssoctl: Ssoctl, holders: d
     assert wrong.returncode != 0, "one holder opens no other's share"
 
 
+@pytest.mark.needs("age")
 def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
     """docs/reference/formats.md contains a program that needs only PyCryptodome. The test runs it exactly as printed there."""
     directory = tmp_path / "escrow"
@@ -104,6 +104,7 @@ def test_shares_refuses_invalid_holders_and_writes_nothing(
     assert list(tmp_path.glob("*escrow*")) == []
 
 
+@pytest.mark.needs("age")
 def test_shares_never_replaces_existing_shares(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
     directory = tmp_path / "escrow"
     assert create_shares(ssoctl, holders, directory) == 0

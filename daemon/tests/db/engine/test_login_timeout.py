@@ -13,6 +13,8 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable
 
+pytestmark = pytest.mark.medium
+
 
 @pytest.fixture
 def no_garbage_collection() -> Iterator[None]:

@@ -69,6 +69,7 @@ def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitte
     run(scenario)
 
 
+@pytest.mark.medium
 def test_server_pauses_if_the_master_keeps_answering_at_once_without_news(run: Run) -> None:
     """The simulated network never waits."""
 

@@ -22,6 +22,8 @@ from page_servers import page_port
 from servers import Fleet, Server
 from waiting import LIMIT, wait_for
 
+pytestmark = pytest.mark.medium
+
 OpenPage = Callable[..., BrowserPage]
 NOBODY = pwd.getpwnam("nobody").pw_uid
 OWN_UID = os.getuid()

@@ -12,7 +12,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+
+pytestmark = pytest.mark.medium
 
 
 def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathlib.Path) -> None:

@@ -10,6 +10,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.medium
+
 PLAY = """
 - hosts: localhost
   gather_facts: false

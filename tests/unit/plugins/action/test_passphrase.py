@@ -10,6 +10,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.medium
+
 
 def test_passphrase_is_written_where_the_playbook_was_started(tmp_path: pathlib.Path) -> None:
     (tmp_path / "plays").mkdir()

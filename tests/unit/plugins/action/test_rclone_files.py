@@ -12,6 +12,10 @@ import re
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.medium
+
 CONFIG = """[files]
 type = sftp
 key_file = ${RCLONE_CONFIG_DIR}/rclone.d/key\r

@@ -10,6 +10,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.medium
+
 
 def test_mode_without_quotes_is_octal(tmp_path: pathlib.Path) -> None:
     """Without quotes, YAML reads 0640 as the number 416. As text, that mode would let everybody write the file."""

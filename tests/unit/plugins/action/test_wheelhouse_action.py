@@ -11,6 +11,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.medium
+
 
 def build(directory: pathlib.Path, python: pathlib.Path) -> subprocess.CompletedProcess[str]:
     platform = {"python": "3.13", "architecture": "x86_64"}

@@ -12,7 +12,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 import yaml
+
+pytestmark = pytest.mark.medium
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 # For each old name, a call and a fact about its result.

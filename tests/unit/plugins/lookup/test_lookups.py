@@ -69,6 +69,7 @@ def test_config_lookup_returns_all_fields_or_one(rig: Rig, tmp_path: pathlib.Pat
     assert result.returncode == 0, result.stdout
 
 
+@pytest.mark.medium
 @pytest.mark.usefixtures("payroll")
 def test_credential_lookup_returns_the_callers_mapping(rig: Rig, tmp_path: pathlib.Path) -> None:
     """The lookup returns the external account with all values, or a single value."""
@@ -92,6 +93,7 @@ def test_lookup_warns_of_a_value_that_may_be_out_of_date(rig: Rig, ssod: FakeSso
     assert f"values that a server had at {ssod.cached_at}" in " ".join(result.stderr.split())
 
 
+@pytest.mark.medium
 @pytest.mark.usefixtures("payroll")
 def test_terms_can_be_a_list_or_numbers(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path) -> None:
     """Playbooks pass variables as terms, and a variable may contain a list or a number."""
@@ -107,6 +109,7 @@ def test_terms_can_be_a_list_or_numbers(rig: Rig, ssod: FakeSsod, tmp_path: path
     assert result.returncode == 0, result.stdout
 
 
+@pytest.mark.medium
 @pytest.mark.usefixtures("payroll")
 def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.Path) -> None:
     rig.socket_path = "{{ '" + rig.socket_path + "' }}"

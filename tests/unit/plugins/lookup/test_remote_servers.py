@@ -181,6 +181,7 @@ def test_error_names_the_reason_of_each_server(site: Site) -> None:
     assert site.asked == ["m1"]
 
 
+@pytest.mark.medium
 def test_lookup_finds_the_servers_when_it_is_read_through_hostvars(site: Site) -> None:
     site.add_server("m1", 200)
     web = {"sso_lookup_certificate": str(site.root), "server": "{{ lookup('holdfast.sso.config', 'billing/db', field='server') }}"}

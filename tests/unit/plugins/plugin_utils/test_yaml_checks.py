@@ -146,6 +146,7 @@ def test_octal_and_base_60_numbers_are_refused(tmp_path: pathlib.Path, written: 
     assert len(variable_errors(tmp_path / "v.yml", number_variable_yaml_errors, written)) == is_refused
 
 
+@pytest.mark.medium
 def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> None:
     """They can be set in a YAML or INI inventory, in a play, with -e, or through another variable."""
     (tmp_path / "a.yml").write_text("all: {vars: {sso_environment: 0470, sso_listen: '{{ own }}', own: 12:30, sso_port: 07443, sso_cluster_name: 2026}}\n")
@@ -176,6 +177,7 @@ def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> 
     }
 
 
+@pytest.mark.medium
 def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathlib.Path) -> None:
     """People copy a list of variables, and leave the values open. Some variables may stay empty."""
     (tmp_path / "a.yml").write_text(
@@ -191,6 +193,7 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
     assert '"sso_event_port is 70000: use 1 to 65535"' in result.stdout
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("entry_point", "refused"), [(None, []), ("password/main", ["sso_test"]), ("server/import_variables", ["sso_config.version"])]
 )
@@ -237,6 +240,7 @@ def test_misspelt_key_is_refused_with_the_nearest_one(name: str, value: t.Any, e
     assert unknown_dict_key_errors(name, value, load_variable_specs()[name]["options"]) == expected
 
 
+@pytest.mark.medium
 def test_names_that_yaml_changes_are_refused(tmp_path: pathlib.Path) -> None:
     """They would be stored under another name. A comment after a name is only a comment."""
     (tmp_path / "play.yml").write_text(
@@ -263,6 +267,7 @@ runpy.run_module("ansible", run_name="__main__")
 """
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("has_internals", [True, False])
 @pytest.mark.parametrize(
     "task",

@@ -302,6 +302,7 @@ class SimulatedPair:
         assert not lost, f"{member.name} was promoted without {lost}: {self.history}"
 
 
+@pytest.mark.medium
 def test_random_failures_never_lose_an_acknowledged_write() -> None:
     promotions = refusals = alone = 0
     for seed in range(3000):

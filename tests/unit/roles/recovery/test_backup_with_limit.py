@@ -12,6 +12,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.medium
+
 PLAYBOOK = pathlib.Path(__file__).resolve().parents[4] / "playbooks/backup_environment.yml"
 
 

@@ -11,7 +11,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 import yaml
+
+pytestmark = pytest.mark.medium
 
 PLAYBOOK = pathlib.Path(__file__).resolve().parents[4] / "playbooks/backup_environment.yml"
 

@@ -170,6 +170,7 @@ def subsets(names: str) -> list[str]:
     return ["".join(each) for size in range(1, len(names) + 1) for each in itertools.combinations(names, size)]
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("nodes", ["abc", "abcde"])
 def test_no_inventory_leaves_a_quorum_to_the_hosts_that_are_off(nodes: str) -> None:
     """The hosts that are off are no servers any more, so only the quorum can refuse."""

@@ -135,6 +135,7 @@ def test_edit_is_carried_out_safely_or_refused(edit: dict[str, str], now: Situat
         assert outcome == expected
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("now", [HEALTHY, TAKEN_OVER, PROMOTED, Situation(master="m2", stopped=("m2",))])
 def test_no_move_of_one_or_two_hosts_takes_the_masters_role_away(now: Situation) -> None:
     moves = [{name: group} for name in INVENTORY for group in (*GROUPS, "")]
