@@ -3,3 +3,4 @@ minor_changes:
   - molecule - the scenario ``containers`` provisions an environment in podman's containers, kills the master, and promotes the standby.
   - site.yml - on a new server in a container, name a private ``/run`` or a connection that cannot copy into memory, before any change.
   - ssod - the Python package has a README, its licence and classifiers.
+  - scripts/test - take about two minutes, and need only Python and git. The other tests are in ``scripts/test medium``, which replaces ``processes``.

@@ -77,6 +77,7 @@ def test_exec_replaces_ssoctl_with_the_program(run: Run) -> None:
     assert run("billing", "prod", "--", "sh", "-c", "kill -9 $$").returncode == -9
 
 
+@pytest.mark.needs("user namespaces")
 def test_exec_can_pass_values_as_private_files_in_memory(run: Run) -> None:
     """Each value is a file in a ramfs that only its owner can read. Child processes find the files too. No value is in a
     variable.
@@ -90,6 +91,7 @@ def test_exec_can_pass_values_as_private_files_in_memory(run: Run) -> None:
     assert lines == ["db-host", "password", "canary-7f3a91 ü", "db1", "500", "400", "ramfs", "0"], result
 
 
+@pytest.mark.needs("user namespaces")
 def test_exec_can_use_another_variable_for_the_directory(run: Run) -> None:
     """A directory variable that systemd has set is not replaced."""
     refused = run("billing", "prod", "--files", "--", "true", CREDENTIALS_DIRECTORY="/run/credentials/x")

@@ -8,6 +8,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from grafana_foundation_sdk.cog.encoder import JSONEncoder
 from grafana_foundation_sdk.cog.plugins import register_default_plugins
@@ -46,6 +47,7 @@ def test_grafana_knows_every_field_of_the_dashboard() -> None:
     assert differences(DASHBOARD, again) == []
 
 
+@pytest.mark.needs("promtool")
 def test_prometheus_parses_every_expression(tmp_path: Path) -> None:
     """The test writes each expression into a recording rule, which promtool checks."""
     rules = []
