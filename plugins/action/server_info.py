@@ -18,6 +18,7 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import can_switch_pipelining_off
 
 
 def module_failed_to_start(result: t.Mapping[str, t.Any]) -> bool:
@@ -46,7 +47,7 @@ class ActionModule(ActionBase):
             return {"changed": False, "reachable": False, "msg": f"{error}{advice}"}
 
     def _run_module(self, task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
-        if not self._connection.is_pipelining_enabled():
+        if not can_switch_pipelining_off(self._connection):
             return add_start_failure_cause(self._execute_module(task_vars=task_vars))
         try:
             result = self._execute_module(task_vars=task_vars)

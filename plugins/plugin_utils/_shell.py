@@ -13,9 +13,15 @@ import shlex
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.action import ActionBase
+from ansible.plugins.connection import ConnectionBase
 
 # A login script or sudo may print other text before this line.
 BEGINNING = "== holdfast\n"
+
+
+def can_switch_pipelining_off(connection: ConnectionBase) -> bool:
+    """Whether pipelining is on, and is an option of this connection. That of podman, for example, has no such option."""
+    return bool(connection.is_pipelining_enabled() and connection.has_option("pipelining"))
 
 
 class ShellAction(ActionBase):
@@ -24,7 +30,7 @@ class ShellAction(ActionBase):
         try:
             return self.run_script(script)
         except AnsibleError as error:
-            if isinstance(error, AnsibleConnectionFailure) or not self._connection.is_pipelining_enabled():
+            if isinstance(error, AnsibleConnectionFailure) or not can_switch_pipelining_off(self._connection):
                 raise
         self._connection.set_option("pipelining", False)
         return self.run_script(script)

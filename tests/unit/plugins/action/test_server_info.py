@@ -23,13 +23,17 @@ class Connection:
 
     def __init__(self, pipelining: bool) -> None:
         self.pipelining = pipelining
+        self.options = ["pipelining"]
         self._shell = types.SimpleNamespace(tmpdir="none is made")
 
     def is_pipelining_enabled(self) -> bool:
         return self.pipelining
 
+    def has_option(self, name: str) -> bool:
+        return name in self.options
+
     def set_option(self, name: str, value: bool) -> None:
-        assert name == "pipelining"
+        assert name in self.options
         self.pipelining = value
 
 
@@ -70,6 +74,13 @@ def test_module_that_never_starts_fails_with_the_output_of_the_host() -> None:
     """If the module cannot start at all, for example without Python, the host must not count as one that only refuses pipelining."""
     for action in (ScriptedAction(NOT_STARTED, NOT_STARTED), ScriptedAction(None, NOT_STARTED, pipelining=False)):
         assert action.run(task_vars={}) == {**NOT_STARTED, "msg": "MODULE FAILURE: sudo: Sie müssen ein TTY haben"}
+
+
+def test_cause_is_shown_if_the_connection_has_no_option_for_pipelining() -> None:
+    """That of podman has none, and a module does not start in a stopped container."""
+    action = ScriptedAction(NOT_STARTED | {"module_stderr": "Error: container state improper"})
+    action._connection.options = []
+    assert action.run(task_vars={})["msg"] == "MODULE FAILURE: Error: container state improper"
 
 
 def test_unreachable_host_is_not_asked_again() -> None:
