@@ -1,5 +1,5 @@
 ---
-# Tests the role without Holdfast's servers: TEST_INVENTORY=FILE molecule test
+# Tests the role without Holdfast's servers. Install the collection, and run: TEST_INVENTORY=FILE molecule test
 # FILE names one host with systemd that you can throw away. In your own scenario, keep your driver, and add only `env`.
 dependency:
   name: galaxy
@@ -11,6 +11,9 @@ ansible:
   executor:
     args:
       ansible_playbook:
-        - --inventory=${TEST_INVENTORY}
+        - --inventory=${TEST_INVENTORY:-TEST_INVENTORY-is-not-set}
+  cfg:
+    inventory:
+      any_unparsed_is_failed: true  # without a host, every step would pass
 scenario:
   test_sequence: [converge, idempotence, verify]
