@@ -3,8 +3,13 @@
   hosts: localhost
   gather_facts: false
   vars:
+    project: "{{ playbook_dir | dirname | dirname }}"
     namespace_directory: "{{ molecule_ephemeral_directory }}/collections/ansible_collections/holdfast"
   tasks:
+    - name: Use the installed collection if this is a copy in another project
+      ansible.builtin.meta: end_play
+      when: (project ~ '/daemon/src/ssod') is not directory
+
     - name: Make the directory of the namespace
       ansible.builtin.file:
         path: "{{ namespace_directory }}"
@@ -13,7 +18,7 @@
 
     - name: Link the clone
       ansible.builtin.file:
-        src: "{{ playbook_dir | dirname | dirname }}"
+        src: "{{ project }}"
         dest: "{{ namespace_directory }}/sso"
         state: link
 

@@ -11,8 +11,8 @@ ansible:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory/hosts.yml
   env:
-    # create.yml links this clone there. In your copy, remove this variable and the first play of create.yml.
-    ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_EPHEMERAL_DIRECTORY}/collections
+    # In a clone of Holdfast, create.yml links the clone into the first folder. A copy of this scenario uses the installed collections.
+    ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_EPHEMERAL_DIRECTORY}/collections:${ANSIBLE_COLLECTIONS_PATH:-~/.ansible/collections}
   cfg:
     defaults:
       callback_result_format: yaml
