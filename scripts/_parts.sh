@@ -10,6 +10,7 @@ command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 
 # install_packages STEP...: install the Debian packages that these steps need.
 install_packages() {
+  [ "$*" != quick ] || command -v apt-get >/dev/null || return 0
   packages "${QUICK_PACKAGES[@]}"
   [ "$*" = quick ] || packages "${OTHER_PACKAGES[@]}"
   [[ ! " $* " =~ \ (others|molecule-containers)\  ]] || packages podman runc netavark aardvark-dns
@@ -181,13 +182,16 @@ _package() {
   _molecule default
 }
 
-# Run the scenario of the sample role outside of this checkout, as its user would.
+# Run the scenario of the sample role where it stands. Without a host, it must fail.
 _sample() {
   local inventory
   touch "$RUN/hosts/sample"
   inventory=$(scripts/testhosts up sample --spec <(echo '{"hosts": [{"name": "app1", "release": "trixie"}]}') | tail -n 1)
-  cp -r samples/clients/roles/invoices "$RUN"
-  (cd "$RUN/invoices" && TEST_INVENTORY=${inventory#inventory: } molecule test)
+  (
+    cd samples/clients/roles/invoices
+    if TEST_INVENTORY='' molecule test >/dev/null 2>&1; then die "the scenario of the sample role passes without a host"; fi
+    TEST_INVENTORY=${inventory#inventory: } molecule test
+  )
   scripts/testhosts down sample
   rm "$RUN/hosts/sample"
 }

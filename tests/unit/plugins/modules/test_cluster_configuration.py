@@ -294,7 +294,7 @@ def cluster(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.
     """A directory with a CIB and the tools that read it."""
     for name in ("attrd_updater", "cibadmin", "crm_diff", "crm_resource", "crm_verify"):
         tool = tmp_path / name
-        tool.write_text(TOOLS.replace("{python}", sys.executable))
+        tool.write_text(TOOLS.replace("{python}", os.path.realpath(sys.executable)))  # the path of a clone may have spaces
         tool.chmod(0o755)
     (tmp_path / "cib.xml").write_text(CIB.format(head=SCHEMA_ATTRIBUTES["3.0.0"], version="3.0.0", epoch=7))
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.environ['PATH']}")
