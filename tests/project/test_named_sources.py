@@ -67,6 +67,7 @@ def test_tests_in_the_pages_exist() -> None:
     assert [(path, name) for path, name in tests if not any(f"def {name}(" in read(file) for file in find_files(path))] == []
 
 
+@pytest.mark.medium
 @pytest.mark.parametrize("page", DEVELOPER_PAGES)
 def test_classes_in_a_developer_page_exist(page: str) -> None:
     names = {span.partition("(")[0] for span in code_spans(page) if CLASS_NAME.fullmatch(span)}

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 
+import pytest
 from simulation import ADMIN, Host, World
 from sqlalchemy import event, insert, update
 
@@ -18,6 +19,8 @@ from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertThresholds
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
 from ssod.core.rights import RowId
 from ssod.db import schema as t
+
+pytestmark = pytest.mark.medium
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -24,6 +24,8 @@ from ssod.entsso.model import InvalidEntssoFile
 from ssod.entsso.principals import find_windows_account_uses, translate_mappings_and_roles
 from ssod.entsso.translate import translate_entsso_application
 
+pytestmark = pytest.mark.medium
+
 fuzzed = settings(max_examples=int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200")))
 
 ORIGINAL = [

@@ -12,6 +12,8 @@ from ssod.core.ha import hints
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.errors import MasterLost, Unavailable
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 

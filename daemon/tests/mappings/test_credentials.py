@@ -26,6 +26,8 @@ from ssod.errors import (
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 ALICE = Call(Caller("user:alice", frozenset({"user:alice", "group:staff"})), "t-9")

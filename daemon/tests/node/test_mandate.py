@@ -12,6 +12,8 @@ from simulation import ADMIN, APP, Host, World
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.errors import ActivationRefused, NotMaster, SsodError
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 

@@ -14,6 +14,8 @@ from ssod.errors import AuditUnavailable, CiphertextRejected, Forbidden, Invalid
 from ssod.rights.adoption import ADOPTION_PAGE_ROWS
 from ssod.rights.repository import RightsRepository
 
+pytestmark = pytest.mark.medium
+
 
 def remove_signatures(timeline: Timeline) -> None:
     for table in SIGNED_TABLES:

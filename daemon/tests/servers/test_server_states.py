@@ -19,6 +19,8 @@ from ssod.db import schema as t
 from ssod.db.records import ServerReport
 from ssod.status.page import StatusPage
 
+pytestmark = pytest.mark.medium
+
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
@@ -102,7 +104,6 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
     run(scenario)
 
 
-@pytest.mark.medium
 def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
     """Its last report belongs to an old epoch."""
 

@@ -38,6 +38,8 @@ from ssod.snapshots.targets import find_targets
 from ssod.snapshots.unpack import unpack_snapshot
 from ssod.snapshots.writer import make_snapshot
 
+pytestmark = pytest.mark.medium
+
 IDENTITY = pyrage.x25519.Identity.generate()
 
 

@@ -34,6 +34,8 @@ from ssod.snapshots.file import About, SnapshotFileWriter, check_snapshot
 from ssod.snapshots.jobs import Fetch, Unpack
 from ssod.snapshots.unpack import unpack_snapshot
 
+pytestmark = pytest.mark.medium
+
 # A real snapshot of format 1 and schema 0014, with the identity that opens it. Later versions must still open it.
 VECTOR = json.loads((Path(__file__).parents[1] / "vectors" / "snapshot-1.json").read_text())
 CONTENT, IDENTITY = base64.b64decode(VECTOR["file"]), pyrage.x25519.Identity.from_str(VECTOR["identity"])
@@ -84,7 +86,6 @@ def unpack(file: Path, opener: BackupDecryptionKey | None = None) -> Path:
     return output
 
 
-@pytest.mark.medium
 def test_snapshot_of_format_1_opens_with_shares_and_decrypts(place: Path) -> None:
     shares = [each.decode() for each in split_into_shares(str(IDENTITY).encode(), 2, ["ann", "bob"])]
     output = unpack(place / name_of_day(1), BackupDecryptionKey(shares=shares))

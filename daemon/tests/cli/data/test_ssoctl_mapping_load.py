@@ -25,6 +25,8 @@ from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
 from ssod.cli.formats.yaml_events import JsonAsYaml
 from ssod.core.limits import MAX_FIELD_VALUE_LENGTH
 
+pytestmark = pytest.mark.medium
+
 CANARY = "canary-c0de-secret"
 LOAD = "POST /v1/applications/app/mappings/load"
 
@@ -345,7 +347,6 @@ def test_load_continues_after_a_faulty_line_is_corrected(store: Store, ssoctl: S
     assert [len(batch) for batch in store.batches] == [1000, 500]
 
 
-@pytest.mark.medium
 @pytest.mark.parametrize("change", ["first line", "shorter", "other application", "damaged"])
 def test_load_refuses_progress_that_does_not_match(
     store: Store, ssoctl: Ssoctl, tmp_path: Path, fake: FakeSsod, change: str

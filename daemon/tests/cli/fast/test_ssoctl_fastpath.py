@@ -19,6 +19,8 @@ from waiting import LIMIT, press_ctrl_c
 
 from ssod.cli.fast.fastpath import DEFAULT_SOCKET, FAST_COMMANDS, FastCommand, match_fast_command
 
+pytestmark = pytest.mark.medium
+
 FIT = {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
 ACTIVATED = {"changed": True, "epoch": 3, "master": "m2", "servers": []}
 DEACTIVATED = {"changed": True, "epoch": 3, "recorded": True}
@@ -110,7 +112,6 @@ def test_cluster_commands_use_the_socket_from_the_environment(monkeypatch: pytes
 BRIEF_COMMANDS = [words for words in FAST_COMMANDS if "--brief" in words]
 
 
-@pytest.mark.medium
 def test_brief_commands_print_the_same_as_full_commands(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers |= {"POST /v1/master/activate": ACTIVATED, "POST /v1/master/deactivate": DEACTIVATED}
     for words in BRIEF_COMMANDS:

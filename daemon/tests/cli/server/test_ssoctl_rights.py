@@ -15,6 +15,8 @@ from ssoctl_samples import server_document, status_document
 from ssod.cli.server.row_report import RowReport
 from ssod.schemas.rights import AdoptedRows, RejectedRow
 
+pytestmark = pytest.mark.medium
+
 Row = dict[str, Any]
 ADOPT = "POST /v1/rights/adopt"
 BILLING = {

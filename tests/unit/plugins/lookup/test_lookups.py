@@ -55,6 +55,7 @@ def digest(value: str) -> str:
     return hashlib.sha256(value.encode()).hexdigest()
 
 
+@pytest.mark.medium
 @pytest.mark.usefixtures("payroll")
 def test_config_lookup_returns_all_fields_or_one(rig: Rig, tmp_path: pathlib.Path) -> None:
     """Masked values are included by default. No value is evaluated as a template, and none is printed."""

@@ -20,6 +20,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib
 from ansible_collections.holdfast.sso.plugins.modules import cluster_configuration as module
 from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, Outcome, without_hidden_values
 
+pytestmark = pytest.mark.medium
+
 CANARY = "canary-fence-password"
 # Answers of `cibadmin --query` on Debian 12 and on Debian 13, with an external database cluster.
 SCHEMA_ATTRIBUTES = {
