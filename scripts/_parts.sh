@@ -188,7 +188,7 @@ _sample() {
   touch "$RUN/hosts/sample"
   inventory=$(scripts/testhosts up sample --spec <(echo '{"hosts": [{"name": "app1", "release": "trixie"}]}') | tail -n 1)
   (
-    cd samples/clients/roles/invoices
+    cd samples/clients/roles/invoices || exit
     if TEST_INVENTORY='' molecule test >/dev/null 2>&1; then die "the scenario of the sample role passes without a host"; fi
     TEST_INVENTORY=${inventory#inventory: } molecule test
   )
