@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import itertools
 import os
+from contextlib import closing
+from typing import Any
 
 import msgspec
 import pytest
@@ -24,9 +26,10 @@ from history_fixtures import (
     write,
 )
 from simulation import ADMIN, Host
-from sqlalchemy import delete, insert, select, update
+from sqlalchemy import delete, event, insert, select, update
 
 from ssod.applications.plan import ApplicationSpec
+from ssod.common.ports import Call
 from ssod.core.crypto.old_version import old_version_place, open_old_version, seal_old_version
 from ssod.core.history import UNKNOWN_AUTHOR, split_page
 from ssod.core.namesakes import ALL_TIMES
@@ -125,6 +128,31 @@ def test_no_table_has_the_ciphertext_after_destroy(on_servers: OnServers) -> Non
         assert await states(m1, config("in")) == {3: "current", 2: "kept", 1: "destroyed"}
         with pytest.raises(VersionNotFound, match="was destroyed"):
             await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("call", [OWNER, ADMIN], ids=["owner", "administrator"])
+def test_work_to_read_one_version_does_not_grow_with_the_others(on_servers: OnServers, call: Call) -> None:
+    """The test counts the rows that the database returns."""
+
+    async def scenario(m1: Host, _: Host) -> None:
+        rows: list[int] = []
+
+        def count_rows(connection: Any, _cursor: Any, statement: str, parameters: Any, *_unused: Any) -> None:
+            if statement.startswith("SELECT"):
+                with closing(connection.connection.cursor()) as cursor:
+                    cursor.execute(statement, parameters)
+                    rows[-1] += len(cursor.fetchall())
+
+        for numbers in (range(2), range(2, 9)):
+            for number in numbers:
+                await write(m1, "in", {"host": "h", "password": str(number)})
+            rows.append(0)
+            event.listen(m1.database.engine, "before_cursor_execute", count_rows)
+            assert (await m1.history.get_config_version(call, "store", "in", 1, reveal=True)).properties["password"] == "0"
+            event.remove(m1.database.engine, "before_cursor_execute", count_rows)
+        assert 0 < rows[1] <= rows[0]
 
     on_servers(scenario)
 

@@ -105,19 +105,29 @@ class HistoryRepository(Repository):
         with self._database.read_only_connection() as connection:
             return read_periods(connection, application.name).since(application.created_at)
 
-    def list_versions(self, application: Application, entry: Entry, periods: Periods) -> list[Version]:
-        """The versions of a configuration or mapping that belong to these periods, newest first."""
+    def list_versions(self, application: Application, entry: Entry, periods: Periods, only: int | None = None) -> list[Version]:
+        """The versions of a configuration or mapping that belong to these periods, newest first.
+
+        With `only`, read the rows of this one version. It is then left out if only the rows of other versions show whose it is,
+        and if it is gone, its state may give the wrong reason.
+        """
+
+        def is_wanted(table: Table) -> ColumnElement[bool]:
+            return entry.in_table(table) if only is None else entry.in_table(table) & (table.c.version == only)
+
         with self._database.repeatable_read() as connection:  # otherwise, a write between these statements would look like a gap
             current = read_current_version(connection, entry)
             newest = max(current or 0, *read_newest_versions(connection, entry.kind, [entry.key])[entry.key])
             key_ids = connection.signer.state.signing_key_ids()
-            stored = connection.execute(select(_OLD.version, _OLD.key_id).where(entry.in_table(t.old_version)))
+            stored = connection.execute(select(_OLD.version, _OLD.key_id).where(is_wanted(t.old_version)))
             is_readable = {version: key_id in key_ids for version, key_id in stored}
             oldest = max(
                 min(oldest_kept_version(application.history, newest), newest, *is_readable), newest - MAX_HISTORY_VERSIONS, 1
             )
-            rows = connection.execute(select(t.history).where(entry.in_table(t.history), _H.version >= oldest))
+            rows = connection.execute(select(t.history).where(is_wanted(t.history), _H.version >= oldest))
             records = sorted(map(record_from_row, rows), key=lambda each: each.at)
+        if only is not None:
+            oldest, newest, current = max(oldest, only), min(newest, only), current if current == only else None
         if periods == ALL_TIMES:
             return summarize_versions(records, is_readable, current, range(oldest, newest + 1))
         own = select_own_versions(records, periods)

@@ -104,6 +104,14 @@ class HistoryService(ServiceBase):
             next_step=f"see `ssoctl changes {entry.application}`",
         )
 
+    async def _read_for_version(self, permit: Permit, application: Application, entry: Entry, number: int) -> EntryHistory:
+        """Only this version if it is kept, so that reading all versions takes linear time. Otherwise all, which say why not."""
+        periods = await self._visible_periods(permit, application)
+        versions = await self._executor(self._repository.list_versions, application, entry, periods, number)
+        if versions and versions[0].state not in WHY_VERSION_IS_GONE:
+            return EntryHistory(application, entry, versions)
+        return await self._read(permit, application, entry)
+
     async def history(self, call: Call, entry: Entry) -> EntryHistory:
         permit, application = await self._authorize(call, entry, "read history")
         permit.audit("read history", str(entry))
@@ -142,7 +150,7 @@ class HistoryService(ServiceBase):
             self._authorizer.require_application_enabled(application)
         self._authorizer.require_sso_enabled()
         key_id = self._node.keyring_for_decryption().current.id.hex()
-        history = await self._read(permit, application, entry)
+        history = await self._read_for_version(permit, application, entry, number)
         version = history.require_kept(number)
         permit.audit(f"{'reveal' if reveal else 'read'} old version", f"{entry} version {number}", key_id)
         content = await self._executor(self._repository.read_version, application, entry, version)
