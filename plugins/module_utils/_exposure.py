@@ -11,6 +11,7 @@ An audit line names no version. So every version counts as seen that was written
 
 from __future__ import annotations
 
+import contextlib
 import datetime
 import json
 import re
@@ -21,8 +22,12 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClie
 # The clock of a server and that of the database may differ by this much (seconds).
 CLOCK_TOLERANCE = 5
 PENDING_SUFFIX = ".next"
-# Any other field may say where, or for whom, a password is valid.
+# A field with such a name may be a secret, even if it is not masked.
 SECRET_FIELD = re.compile("(?i)pass|pw|secret|token|key|cert")
+# Only such a name is certainly that of a password. Any other one, such as access_key or token_url, may name an account or a host.
+CERTAIN_ENDING = r"(?:pass(?:word|wd|phrase)?|pwd?|secret|token|(?:secret|secret.?access|private).?key)"
+PASSWORD_FIELD = re.compile(rf"(?i){CERTAIN_ENDING}$")
+PASSWORD_SETTING = re.compile(rf"(?i){CERTAIN_ENDING}=[^;&\s]+")
 URL_PASSWORD = re.compile(r"://[^:/@\s]*:([^/@\s]+)@")
 SECRET_SETTING = re.compile(r"(?i)(?:password|pwd|secret|token|key)=([^;&\s]+)")
 
@@ -42,8 +47,30 @@ class Version(t.NamedTuple):
     values: t.Mapping[str, str] | None
     masked: t.Sequence[str]
 
-    def find_target(self, secret: str) -> dict[str, str]:
-        return {field: value for field, value in (self.values or {}).items() if field != secret and not SECRET_FIELD.search(field)}
+    def find_target(self, secret: str) -> frozenset[tuple[str, str]]:
+        """Everything that may say where, or for whom, the field `secret` is valid."""
+        return frozenset(
+            (field, find_account(value) if field == secret else value)
+            for field, value in (self.values or {}).items()
+            if field == secret or not (field in self.masked and PASSWORD_FIELD.search(field))
+        )
+
+
+def find_account(value: str) -> str:
+    """JSON or a connection string without its passwords. Any other value is only a password, and gives an empty text."""
+    if value.lstrip().startswith(("{", "[")):
+        with contextlib.suppress(ValueError, RecursionError):
+            return _remove_passwords(json.dumps(json.loads(value, object_hook=_drop_password_items), sort_keys=True))
+    rest = _remove_passwords(value)
+    return rest if rest != value else ""
+
+
+def _drop_password_items(items: dict[str, object]) -> dict[str, object]:
+    return {name: each for name, each in items.items() if isinstance(each, (dict, list)) or not PASSWORD_FIELD.search(name)}
+
+
+def _remove_passwords(text: str) -> str:
+    return PASSWORD_SETTING.sub("", URL_PASSWORD.sub(lambda match: text[match.start() : match.start(1)], text))
 
 
 def parse_time(text: str) -> float:
@@ -123,20 +150,23 @@ def _split_item(item: object) -> set[str]:
     return {each.strip() for each in parts if each.strip() and not each.startswith("-----")}
 
 
-def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: t.Mapping[str, str], pending: t.Mapping[str, str]) -> str:
-    """A password has ended only if a later version has another one for the same target. A change of the account leaves it valid."""
-    secrets: dict[tuple[str, str], bool] = {}
-    for number, version in enumerate(versions):
+def _find_last_secrets(versions: t.Sequence[Version]) -> list[tuple[str, str]]:
+    """The field and the value that each target has got last. A change of the account leaves the password of the earlier one valid."""
+    last: dict[tuple[str, frozenset[tuple[str, str]]], tuple[str, str]] = {}
+    for version in versions:
         for field, value in (version.values or {}).items():
-            if (field in version.masked or SECRET_FIELD.search(field)) and value in known and value not in current.values():
-                later = (each for each in versions[:number] if field in (each.values or ()))
-                # Only its last use counts, which comes first here.
-                secrets.setdefault((field, value), any(each.find_target(field) == version.find_target(field) for each in later))
+            if value and (field in version.masked or SECRET_FIELD.search(field)):
+                last.setdefault((field, version.find_target(field)), (field, value))
+    return list(last.values())
+
+
+def _describe(known: t.Collection[str], versions: t.Sequence[Version], current: t.Mapping[str, str], pending: t.Mapping[str, str]) -> str:
+    gone = {field for field, value in _find_last_secrets(versions) if value in known and value not in current.values()}
     values = {field + suffix: value for suffix, found in (("", current), (" (pending)", pending)) for field, value in sorted(found.items())}
     parts = {part for each in known for part in split_value(each)}
     findings = {
         "STILL CURRENT": [field for field, value in values.items() if value in known],
         "PARTLY CURRENT": [field for field, value in values.items() if value not in known and parts & split_value(value)],
-        "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted({key[0] for key, ended in secrets.items() if not ended}),
+        "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT": sorted(gone),
     }
     return "; ".join(f"{label}: {', '.join(each)}" for label, each in findings.items() if each) or ("changed since" if known else "no value was shown")

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import cProfile
 import datetime
 import typing as t
 
@@ -85,3 +86,88 @@ def test_field_that_may_have_been_masked_later_counts_as_read() -> None:
 )
 def test_secret_inside_a_changed_value_is_found(read: str, current: str, is_shared: bool) -> None:
     assert ("PARTLY CURRENT: password" in judge_config(Api(db=[read, current]), "billing", "db", {"db": Seen(150, 150)})) == is_shared
+
+
+class FieldsApi(Api):
+    """Like Api, but each version has fields of its own."""
+
+    def __init__(self, versions: t.Sequence[t.Mapping[str, str]], masked: t.Sequence[str]) -> None:
+        super().__init__(db="x" * len(versions))
+        self._versions, self._masked = versions, masked
+
+    def find(self, _applications: str, _application: str, _config: str, name: str, *rest: str, **_query: str) -> dict[str, t.Any] | None:
+        if name != "db" or rest == ("history",):
+            return super().find(_applications, _application, _config, name, *rest)
+        number = int(rest[1]) if rest else len(self._versions)
+        return {"masked": self._masked, "properties": self._versions[number - 1]}
+
+
+def judge_first_version(versions: t.Sequence[t.Mapping[str, str]], *masked: str) -> str:
+    return judge_config(FieldsApi(versions, masked), "billing", "db", {"db": Seen(150, 150)})
+
+
+@pytest.mark.parametrize("is_account_masked", [False, True])
+@pytest.mark.parametrize(
+    ("account", "secret"),
+    [
+        ("access_key", "secret_key"),
+        ("AccessKeyId", "SecretAccessKey"),
+        ("key_id", "key"),
+        ("token_id", "token"),
+        ("token_url", "client_secret"),
+        ("secret_name", "password"),
+        ("passive_host", "password"),
+        ("certificate", "private_key"),
+    ],
+)
+def test_secret_stays_valid_until_its_own_account_has_another_one(account: str, secret: str, is_account_masked: bool) -> None:
+    versions = [{account: "a", secret: "stolen"}, {account: "b", secret: "second"}, {account: "a", secret: "third"}]
+    masked = [secret, account] if is_account_masked else [secret]
+    assert secret in judge_first_version(versions[:2], *masked).partition("MAY STILL ACCEPT: ")[2].split(", ")
+    assert judge_first_version(versions, *masked) == f"STILL CURRENT: {account}"
+
+
+def test_open_field_may_be_an_account_whatever_its_name_is() -> None:
+    assert "MAY STILL ACCEPT: secret" in judge_first_version([{"token": "a", "secret": "stolen"}, {"token": "b", "secret": "new"}], "secret")
+
+
+def test_two_passwords_can_be_changed_together() -> None:
+    versions = [{"password": "a", "api_token": "b"}, {"password": "c", "api_token": "d"}]
+    assert judge_first_version(versions, "password", "api_token") == "changed since"
+
+
+def test_password_of_two_accounts_must_be_changed_in_both() -> None:
+    versions = [{"user": user, "password": password} for user, password in [("a", "stolen"), ("b", "stolen"), ("b", "new")]]
+    assert judge_first_version(versions, "password") == "GONE HERE, BUT ITS TARGET MAY STILL ACCEPT: password"
+
+
+def test_emptied_password_is_not_a_changed_one() -> None:
+    assert "MAY STILL ACCEPT: password" in judge_first_version([{"password": "stolen"}, {"password": ""}], "password")
+
+
+@pytest.mark.parametrize(
+    "form",
+    [
+        "postgresql://ACCOUNT:SECRET@one/db",
+        "User=ACCOUNT;Password=SECRET",
+        "access_key=ACCOUNT\nsecret_key=SECRET",
+        '{"s3": {"access_key": "ACCOUNT", "secret_key": "SECRET"}}',
+        '{"url": "amqp://ACCOUNT:SECRET@one"}',
+    ],
+)
+@pytest.mark.parametrize(("account", "may_be_valid"), [("ann", False), ("bob", True)])
+def test_account_inside_a_value_counts(form: str, account: str, may_be_valid: bool) -> None:
+    versions = [{"dsn": form.replace("ACCOUNT", name).replace("SECRET", secret)} for name, secret in [("ann", "stolen"), (account, "new")]]
+    assert ("MAY STILL ACCEPT: dsn" in judge_first_version(versions, "dsn")) == may_be_valid
+
+
+def test_work_grows_linearly_with_the_versions() -> None:
+    """The worst case: all versions were seen, and no two have the same account. The test counts the calls of functions."""
+
+    def count_calls(count: int) -> int:
+        api = FieldsApi([{"user": f"u{each}", "password": f"p{each}"} for each in range(count)], ["password"])
+        with cProfile.Profile() as profile:
+            judge_config(api, "billing", "db", {"db": Seen(1e9, 1e9)})
+        return sum(each.callcount for each in profile.getstats())
+
+    assert count_calls(200) < 2.2 * count_calls(100)
