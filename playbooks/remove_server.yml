@@ -79,6 +79,8 @@
 
 - name: Rotate the master secret, because the removed server had it
   ansible.builtin.import_playbook: rotate_secret.yml
+  vars:
+    _sso_follows_removal: true
   when: sso_rotate | bool
 
 - name: Report a removal without a rotation

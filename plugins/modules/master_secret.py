@@ -30,9 +30,10 @@ options:
     description:
       - V(present) generates a master secret if the environment has none. An existing one stays as it is.
       - V(prepared) generates the next secret. If there already is one, or if the current one is younger than O(max_age), nothing changes.
-        Every server gets the next secret, but none uses it yet.
-      - V(rotated) makes the next secret the current one, if there is a next one. The task fails if a server does not have that secret, or
-        if it is in no verified backup.
+        Every server gets the next secret, but none uses it yet. If a server was removed since the next secret was generated, a new one
+        replaces it.
+      - V(rotated) makes the next secret the current one, if there is a next one. The task fails if a server does not have that secret,
+        if it is in no verified backup, or if a removed server may have it.
       - V(renewed) re-encrypts values that are under a retired secret, for O(seconds).
     type: str
     choices: [present, prepared, rotated, renewed]
@@ -192,10 +193,10 @@ def plan_secret_generation(before: t.Mapping[str, t.Any]) -> ChangePlan:
     return ChangePlan(changed=True, predicted=predicted)
 
 
-def plan_next_secret(before: t.Mapping[str, t.Any], max_age: int | None, now: datetime.datetime) -> ChangePlan:
-    """Nothing changes if the master already has a next secret, or if the current secret is young enough."""
+def plan_next_secret(before: t.Mapping[str, t.Any], max_age: int | None, now: datetime.datetime, *, predates_removal: bool) -> ChangePlan:
+    """Nothing changes if the master already has a next secret that no removed server has, or if the current secret is young enough."""
     require_master_secret(before)
-    has_next = before["next_key_id"] in before["held_key_ids"]
+    has_next = before["next_key_id"] in before["held_key_ids"] and not predates_removal
     is_recent = max_age is not None and now - parse_ssod_time(before["generated_at"]) < datetime.timedelta(days=max_age)
     return ChangePlan(changed=not has_next and (before["next_key_id"] is not None or not is_recent), predicted=before)
 
@@ -233,7 +234,8 @@ def ensure_master_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan,
 
 def ensure_next_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Make sure that there is a next secret."""
-    plan = plan_next_secret(before, module.params["max_age"], datetime.datetime.now(datetime.timezone.utc))
+    predates_removal = before["next_key_id"] is not None and bool(module.api.get("secret", "rotation").get("predates_removal"))
+    plan = plan_next_secret(before, module.params["max_age"], datetime.datetime.now(datetime.timezone.utc), predates_removal=predates_removal)
 
     def act() -> Fields:
         module.api.post("secret", "rotation", "prepare", body={})

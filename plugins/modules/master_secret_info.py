@@ -94,6 +94,11 @@ rotation:
     counts:
       description: How many current values are under each key id.
       type: dict
+    predates_removal:
+      description:
+        - Whether a removed server may have the next secret, or the current one if there is no next one.
+        - V(none) if C(ssod) is too old to say.
+      type: bool
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
@@ -106,7 +111,8 @@ def main() -> None:
         secret = master_secret_view(module.api.get("secret"))
         rotation = module.api.get("secret", "rotation") if module.params["rotation"] else None
         # Rename `values` to `counts`: in a template, `rotation.values` would be the method that every dictionary has.
-        module.exit_unchanged(secret=secret, rotation=rotation and {"left": rotation["left"], "counts": rotation["values"]})
+        progress = rotation and {"left": rotation["left"], "counts": rotation["values"], "predates_removal": rotation.get("predates_removal")}
+        module.exit_unchanged(secret=secret, rotation=progress)
 
 
 if __name__ == "__main__":

@@ -63,7 +63,7 @@ def rotation(database: Database, environment: EnvironmentRepository) -> Rotation
 def rotate(database: Database, rotation: RotationRepository) -> None:
     rotation.set_next_secret("m1", 1, key(2))
     SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
-    rotation.switch_to_next_secret("m1", 1, OLD, NEW, NOW)
+    rotation.switch_to_next_secret("m1", 1, OLD, NEW, NOW, EnvironmentRepository(database).read().roster)
 
 
 def test_next_key_is_not_required_before_the_switch(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
@@ -98,7 +98,7 @@ def test_switch_makes_the_next_key_current(
     assert {each.key_id: each.retired_at for each in found.keys} == {OLD: NOW, NEW: None}
 
 
-@pytest.mark.parametrize("how", ["no backup", "another current key", "another next key", "nothing next"])
+@pytest.mark.parametrize("how", ["no backup", "another current key", "another next key", "nothing next", "other servers"])
 def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
     database: Database, environment: EnvironmentRepository, rotation: RotationRepository, how: str
 ) -> None:
@@ -110,8 +110,9 @@ def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
     before = read_environment(environment)
     current = secret(9).id if how == "another current key" else OLD
     next_key = secret(9).id if how == "another next key" else NEW
+    roster = "earlier" if how == "other servers" else before.roster
     with pytest.raises(VersionConflict):
-        rotation.switch_to_next_secret("m1", 1, current, next_key, NOW)
+        rotation.switch_to_next_secret("m1", 1, current, next_key, NOW, roster)
     assert read_environment(environment) == before
 
 
@@ -125,7 +126,7 @@ def test_only_the_current_master_can_rotate_the_key(
     before = read_environment(environment)
     for step in (
         partial(rotation.set_next_secret, server, epoch, key(3)),
-        partial(rotation.switch_to_next_secret, server, epoch, OLD, NEW, NOW),
+        partial(rotation.switch_to_next_secret, server, epoch, OLD, NEW, NOW, before.roster),
         partial(rotation.store_re_encrypted, server, epoch, OLD, []),
         partial(rotation.prune_retired_secrets, server, epoch, prunes(OLD), [OLD]),
     ):
@@ -140,8 +141,8 @@ def test_only_one_of_two_simultaneous_switches_succeeds(
     """The slower one finds no next key."""
     rotation.set_next_secret("m1", 1, key(2))
     SecretRepository(database).record_backup("m1", 1, backup(OLD), {OLD, NEW})
-    both = [RotationRepository(open_database()) for _ in range(2)]
-    outcomes = run_concurrently([partial(each.switch_to_next_secret, "m1", 1, OLD, NEW, NOW) for each in both])
+    both, roster = [RotationRepository(open_database()) for _ in range(2)], environment.read().roster
+    outcomes = run_concurrently([partial(each.switch_to_next_secret, "m1", 1, OLD, NEW, NOW, roster) for each in both])
     assert sorted(type(each).__name__ for each in outcomes) == ["NoneType", "VersionConflict"]
 
 

@@ -260,6 +260,25 @@ def test_re_encryption_skips_and_reports_a_damaged_value(run: Run) -> None:
     run(scenario)
 
 
+def test_status_names_an_unfinished_rotation_and_its_command(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await create_application(m1, s1)
+        await write_config(m1, "a", "value")
+        assert "rotation" not in m1.node.health.summary()
+        await m1.rotation.prepare_next_secret(ADMIN)
+        await s1.ha.fetcher.refresh_now()
+        for host in (m1, s1):
+            assert "unfinished, because the next secret is not in use yet: run rotate_secret.yml" in host.node.health.summary()
+        await rotate(m1, s1)
+        await m1.re_encryption_counter.recount()
+        assert "unfinished, because some values are still under a retired secret: run" in m1.node.health.summary()
+        await m1.rotation.re_encrypt(ADMIN, None, 100)
+        assert "rotation" not in m1.node.health.summary() + s1.node.health.summary()
+
+    run(scenario)
+
+
 def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
     """The master updates the number with each step, and reads the database only at the beginning. Other servers do not report
     it.

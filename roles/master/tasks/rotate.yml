@@ -25,17 +25,33 @@
   run_once: true
   register: __sso_before_rotation
 
+- name: Refuse an unfinished rotation whose secret an older ssod would not replace
+  holdfast.sso.refuse:
+    reasons: >-
+      {{ sso_removed_server }} may have the secret of an unfinished rotation, and ssod on {{ _sso_current_master }} is too old
+      to replace that secret. Run rotate_secret.yml twice, with -e sso_rotate_max_age=0: the first run only finishes that rotation
+  run_once: true
+  when:
+    - _sso_follows_removal | default(false)
+    - __sso_before_rotation.secret.next_key_id is truthy
+    - __sso_before_rotation.rotation.predates_removal is none
+
 - name: Generate the next secret, which every server gets and none uses yet
   holdfast.sso.master_secret:
     state: prepared
-    max_age: "{{ sso_rotate_max_age | int if sso_rotate_max_age is defined and sso_rotate_max_age is not none else omit }}"
+    max_age: "{{ sso_rotate_max_age | int if sso_rotate_max_age | default(none) is not none and not _sso_must_begin_again else omit }}"
     caller: "{{ _sso_master_operator }}"
   become: true
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
   register: __sso_prepared
   # If a rotation was interrupted after the switch to the new secret, continue it, and do not begin a new one.
-  when: __sso_before_rotation.rotation.left == 0 or __sso_before_rotation.secret.next_key_id is truthy
+  when: __sso_before_rotation.rotation.left == 0 or __sso_before_rotation.secret.next_key_id is truthy or _sso_must_begin_again
+  vars:
+    # A removal asks for a new secret, or has made the secret of the interrupted rotation useless.
+    _sso_must_begin_again: >-
+      {{ _sso_follows_removal | default(false)
+         or (__sso_before_rotation.rotation.left > 0 and __sso_before_rotation.rotation.predates_removal is true) }}
 
 - name: Record the next secret
   ansible.builtin.import_tasks: record_step.yml

@@ -28,10 +28,11 @@ class FakeRotation:
             "values": {},
             "old_versions": {},
             "left": self.state["under_retired"],
+            "predates_removal": next_key is not None and next_key["key_id"] in self.state.get("held_by_removed_servers", ()),
         }
 
     def prepare_rotation(self, **_unused: t.Any) -> dict[str, t.Any]:
-        changed = self.state["next"] is None
+        changed = self.state["next"] is None or self.get_rotation()["predates_removal"]
         if changed:
             key_id = self.new_key_id()
             self.state["next"] = {"key_id": key_id, "created_at": "2026-11-23T12:00:00Z", "retired_at": None}

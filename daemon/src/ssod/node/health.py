@@ -221,6 +221,17 @@ class Health:
         rival = environment.rival if environment is not None and node.mastership is Mastership.ACTIVE else None
         return messages.duplicate_server_warning(rival, node.state.server)
 
+    def _rotation_warning(self) -> str | None:
+        """Every server knows of a next secret, but only the master counts the values. After a rollback, the repair comes first."""
+        node, view = self._node, self._node.view
+        if view.environment is None or view.lost_changes.undoes_rotation:
+            return None
+        if view.environment.next_key is not None:
+            return messages.unfinished_rotation_warning("the next secret is not in use yet")
+        if node.mastership is Mastership.ACTIVE and view.values_to_re_encrypt:
+            return messages.unfinished_rotation_warning("some values are still under a retired secret")
+        return None
+
     def summary(self) -> str:
         node, keyring, now = self._node, self._node.keyring, self._node.clock.now()
         main = messages.health_summary(
@@ -247,7 +258,12 @@ class Health:
             node.certificate.renewal_problem,
             node.view.ledger_problem,
         ]
-        warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now), node.memory.problem]
+        warnings = [
+            self.certificate_warning(),
+            messages.secret_age_warning(keyring, now),
+            self._rotation_warning(),
+            node.memory.problem,
+        ]
         if node.settings.is_development:
             warnings.insert(0, "this is a development server, and not for real secrets")
         return "; ".join(filter(None, [self.server_removed_message, main, *problems, *warnings]))

@@ -37,6 +37,8 @@ class DatabaseView:
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
         self.lost_changes = LostChanges()
+        # The master's last count of the values under retired secrets, by the secret that was current then.
+        self._values_to_re_encrypt: dict[bytes | None, int] = {}
         self._server_reads = DatabaseReadOrder()
         self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
 
@@ -114,6 +116,14 @@ class DatabaseView:
 
     def set_lost_changes(self, lost_changes: LostChanges) -> None:
         self.lost_changes = lost_changes
+
+    def set_values_to_re_encrypt(self, current: bytes, count: int) -> None:
+        self._values_to_re_encrypt = {current: count}
+
+    @property
+    def values_to_re_encrypt(self) -> int | None:
+        """None if this server has not counted them since the last switch. Only the master keeps the number up to date."""
+        return self._values_to_re_encrypt.get(self.environment.current_key_id) if self.environment is not None else None
 
     def with_local_last_seen(self, server: ServerRecord) -> ServerRecord:
         """Convert `last_seen` from the database's clock to this host's clock, with which callers compare it."""

@@ -116,6 +116,7 @@ class RecoveryRepository(Repository):
             for server in servers:
                 revoke_certificates(connection, server, now)
             connection.execute(delete(t.server))
+            connection.execute(delete(t.next_key))  # the old servers have it, and no ledger records their removal
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
             put_mark(connection, "restored")
             rename_in_history(connection, keyring, renamed)

@@ -19,8 +19,6 @@ class ReEncryptionCounter(ServiceBase):
         self._repository = repository
         self.re_encrypted = 0
         self.damaged = 0
-        # The current secret, and how many values were still under retired ones.
-        self._last_count: tuple[bytes, int] | None = None
 
     @property
     def _current_key_id(self) -> bytes | None:
@@ -31,9 +29,7 @@ class ReEncryptionCounter(ServiceBase):
     @property
     def remaining(self) -> int | None:
         """How many values and old versions are still under retired secrets. None if this server does not know."""
-        if self._last_count is None or self._last_count[0] != self._current_key_id:
-            return None
-        return self._last_count[1]
+        return self._node.view.values_to_re_encrypt if self._current_key_id is not None else None
 
     @property
     def phase(self) -> RotationPhase | None:
@@ -62,11 +58,11 @@ class ReEncryptionCounter(ServiceBase):
     def set_remaining(self, current: bytes, remaining: int, re_encrypted_before: int) -> None:
         """Remember the number that the database has counted, unless a batch was re-encrypted in the meantime."""
         if self.re_encrypted == re_encrypted_before:
-            self._last_count = (current, remaining)
+            self._node.view.set_values_to_re_encrypt(current, remaining)
 
     def add_batch(self, batch: ReEncryptionBatchResult, *, first: bool) -> None:
         """Call this after each batch that was re-encrypted. `first` is true for the first batch of a re-encryption."""
         self.re_encrypted += batch.re_encrypted
         self.damaged = len(batch.damaged) + (0 if first else self.damaged)
-        if self._last_count is not None:
-            self._last_count = (self._last_count[0], max(0, self._last_count[1] - batch.re_encrypted - len(batch.unreadable)))
+        if (current := self._current_key_id) is not None and (remaining := self.remaining) is not None:
+            self._node.view.set_values_to_re_encrypt(current, max(0, remaining - batch.re_encrypted - len(batch.unreadable)))

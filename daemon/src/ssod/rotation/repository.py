@@ -63,9 +63,12 @@ class RotationRepository(Repository):
             connection.execute(delete(t.next_key))
             connection.execute(insert(t.next_key).values(one=1, key_id=key.key_id, canary=key.canary, created_at=key.created_at))
 
-    def switch_to_next_secret(self, server: str, epoch: int, current: bytes, next_key_id: bytes, now: datetime) -> None:
+    def switch_to_next_secret(
+        self, server: str, epoch: int, current: bytes, next_key_id: bytes, now: datetime, roster: str
+    ) -> None:
         """Make the next secret, `next_key_id`, the current one instead of `current`. The database must still name these two as the
-        current and the next secret, and the next one must have a verified backup.
+        current and the next secret, and the next one must have a verified backup. The servers must still be those of `roster`,
+        which the caller has checked.
 
         Raises StaleEpoch, VersionConflict.
         """
@@ -75,6 +78,8 @@ class RotationRepository(Repository):
                 raise VersionConflict(
                     "the rotation was changed meanwhile", next_step="look at `ssoctl secret rotation`, and run it again"
                 )
+            if environment.roster != roster:
+                raise VersionConflict("a server was enrolled, changed or removed meanwhile", next_step="run the rotation again")
             connection.execute(insert(t.master_key).values(key_id=key.key_id, canary=key.canary, created_at=key.created_at))
             connection.execute(update(t.master_key).where(t.master_key.c.key_id == current).values(retired_at=now))
             connection.execute(update(t.environment).values(current_key_id=next_key_id))

@@ -67,12 +67,13 @@ class RotationRoutes(RouteGroup):
             values={key.hex(): count for key, count in progress.counts.items()},
             old_versions={key.hex(): count for key, count in progress.old_versions.items()},
             left=progress.remaining,
+            predates_removal=progress.predates_removal,
         )
 
     @route(
         "POST",
         "/v1/secret/rotation/prepare",
-        "Generate the next secret, if there is none yet",
+        "Generate the next secret, if there is no usable one",
         "manage secret",
         problems=ROTATION_STEP_ERRORS,
     )

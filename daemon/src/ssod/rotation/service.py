@@ -4,6 +4,7 @@ Each step is a separate request. The database records which steps are done. So a
 continue with the next step.
 
 1. `prepare`: generates the next secret, and adds it to the keyring, which all servers then get. No value is encrypted with it yet.
+   If a server is removed before step 3, it may have this secret. So the secret is abandoned, and the rotation begins again here.
 2. An administrator makes a backup that contains the next secret, and verifies it (secret/service.py).
 3. `switch_to_next_secret`: checks that every server has the next secret, and makes it the current one in the database.
 4. `re_encrypt`: finds values and old versions that are still under a retired secret, and encrypts them with the current one. Each
@@ -23,10 +24,12 @@ from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
 from ssod.core.ha.lost_changes import HINT_REPAIR_DATABASE
+from ssod.core.rotation import make_next_canary, predates_removal
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Environment, MasterKeyRecord, NextKey, ServerRecord
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
 from ssod.node.context import ServiceBase, ServiceContext
+from ssod.node.ha.ledger_sync import LEDGER_PULL_TIMEOUT
 from ssod.node.keyring_store import with_database_current_key
 from ssod.rotation.batch import Batch, ReEncryptionBatchResult
 from ssod.rotation.old_versions import OldVersionKey
@@ -44,13 +47,14 @@ UNKNOWN_AGE = "its age is uncertain until the master has seen steady clocks for 
 
 class RotationProgress(NamedTuple):
     """The progress of a re-encryption. `counts` has the number of values under each secret, and `old_versions` that of the
-    readable old versions.
+    readable old versions. `predates_removal` is about the next secret, or about the current one if there is no next one.
     """
 
     environment: Environment
     counts: dict[bytes, int]
     old_versions: dict[bytes, int]
     is_rolled_back: bool = False
+    predates_removal: bool = False
 
     @property
     def remaining(self) -> int:
@@ -105,7 +109,7 @@ class RotationService(ServiceBase):
         re_encryption: ReEncryptor,
     ) -> None:
         super().__init__(context)
-        self._keyring_store = context.ha.keyring_store
+        self._keyring_store, self._ledger_sync = context.ha.keyring_store, context.ha.ledger_sync
         self._notifier, self._peers, self._copy = context.ha.notifier, context.ha.peers, context.copy
         self._environment = environment
         self._repository = repository
@@ -120,6 +124,7 @@ class RotationService(ServiceBase):
         self._authorizer.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
         environment = await self._executor(self._environment.read)
+        await self._node_sync.sync_and_wait()  # another server may just have removed one
         progress = await self._count(environment)
         if environment.current_key_id is not None:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
@@ -128,7 +133,9 @@ class RotationService(ServiceBase):
     async def _count(self, environment: Environment) -> RotationProgress:
         values = await self._executor(self._repository.count_values_by_key_id)
         old_versions = await self._executor(self._repository.count_old_versions, self._node.rights.signing_key_ids())
-        return RotationProgress(environment, values, old_versions, self._node.view.lost_changes.undoes_rotation)
+        newest = environment.next_key or next((key for key in environment.keys if key.key_id == environment.current_key_id), None)
+        is_exposed = newest is not None and predates_removal(newest.canary, self._node.ledger)
+        return RotationProgress(environment, values, old_versions, self._node.view.lost_changes.undoes_rotation, is_exposed)
 
     async def _sync_and_require_master(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
@@ -147,18 +154,18 @@ class RotationService(ServiceBase):
         return environment, keyring, environment.current_key_id
 
     async def prepare_next_secret(self, call: Call) -> RotationPrepareResult:
-        """Generate the next secret, unless this master already has it. Returns whether a new one was generated. Raises NotMaster,
-        NoMasterSecret.
+        """Generate the next secret, unless there is one that may become current. Returns whether a new one was generated. Raises
+        NotMaster, NoMasterSecret.
         """
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._sync_and_require_master()
-            if environment.next_key is not None and self._is_next_key_usable(environment.next_key, keyring):
+            if environment.next_key is not None and self._why_abandoned(environment.next_key, keyring) is None:
                 return RotationPrepareResult(False, current, environment.next_key.key_id)
-            # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
-            # the lost secret.
+            # Nothing is encrypted with an abandoned secret. It stays in the keyrings until a prune.
             now = self._next_rotation_time()
             secret = generate_master_secret(self._random, format_timestamp(now))
+            key = MasterKeyRecord(secret.id, make_next_canary(secret, self._node.ledger), now)
             permit.audit("prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
             try:
@@ -168,7 +175,6 @@ class RotationService(ServiceBase):
                     f"the next secret cannot be sealed on this master's disk, and nothing was changed: {error.strerror or error}",
                     next_step="make room there, then run this again",
                 ) from None
-            key = MasterKeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._executor(self._repository.set_next_secret, self._node.state.server, self._node.state.epoch, key)
             await self._keyring_store.update_if_present(lambda in_keyring: in_keyring.with_secret(secret))
             await self._node_sync.sync()
@@ -178,9 +184,16 @@ class RotationService(ServiceBase):
         """These times say which secret is the newest, and for how long a prune keeps a retired one."""
         return time_after(self._node.clock_guard.time_to_record(), after, *self._node.ledger.rotation_times)
 
-    def _is_next_key_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
-        """In a restored database, the next secret may be one that is retired by now."""
-        return next_key.key_id in keyring.keys and next_key.key_id not in self._node.ledger.retired_key_ids
+    def _why_abandoned(self, next_key: NextKey, keyring: Keyring) -> str | None:
+        """Why this master never switches to the next secret. None if it may."""
+        if next_key.key_id in self._node.ledger.retired_key_ids:
+            return "it is retired already: the database was rolled back"
+        secret = keyring.keys.get(next_key.key_id)
+        if secret is None or not secret.can_open_canary(next_key.canary):
+            return "this master does not hold it: another master made it"
+        if predates_removal(next_key.canary, self._node.ledger):
+            return "a removed server may have it"
+        return None
 
     async def switch_to_next_secret(
         self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool
@@ -202,7 +215,10 @@ class RotationService(ServiceBase):
             if next_key is None:
                 return SecretSwitchResult(False, current, [])
             targets = sorted(enrolled.keys() - set(without))
-            replies = await self._notifier.notify_and_wait(targets, timeout)
+            # Only the ledger of another server may have a removal: after a rollback, or if that server could not sign it.
+            replies, _unused = await asyncio.gather(
+                self._notifier.notify_and_wait(targets, timeout), self._ledger_sync.pull_from_all(min(timeout, LEDGER_PULL_TIMEOUT))
+            )
             failed = [*self._next_key_problems(next_key, keyring), *self._server_readiness_problems(next_key.key_id.hex(), replies)]
             if failed:
                 raise RotationRefused(
@@ -221,6 +237,7 @@ class RotationService(ServiceBase):
                 current,
                 next_key.key_id,
                 self._next_rotation_time(next_key.created_at),
+                environment.roster,
             )
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
@@ -230,11 +247,8 @@ class RotationService(ServiceBase):
             return SecretSwitchResult(True, next_key.key_id, replies)
 
     def _next_key_problems(self, next_key: NextKey, keyring: Keyring) -> list[str]:
-        if next_key.key_id in self._node.ledger.retired_key_ids:
-            return ["it is retired already: the database was rolled back. Prepare the rotation once more"]
-        secret = keyring.keys.get(next_key.key_id)
-        if secret is None or not secret.can_open_canary(next_key.canary):
-            return ["this master does not hold it: another master made it. Prepare the rotation once more"]
+        if (reason := self._why_abandoned(next_key, keyring)) is not None:
+            return [f"{reason}. Prepare the rotation once more"]
         return [] if next_key.backup is not None else ["no verified backup holds it"]
 
     def _server_readiness_problems(self, key_id: str, replies: Iterable[MasterNoticeResult]) -> list[str]:

@@ -110,6 +110,15 @@ def test_rotation_continues_if_it_was_interrupted_after_the_switch(
     assert "is not finished, and continues now" in result.out
 
 
+def test_rotation_begins_again_if_a_server_was_removed_after_the_switch(
+    master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]
+) -> None:
+    master.fake.answers["GET /v1/secret/rotation"] = lambda _: ok(master.rotation() | {"predates_removal": True})
+    assert "may have the current secret" in ssoctl("secret", "rotation").out
+    assert ssoctl(*arguments).code == 0
+    assert master.steps() == ["prepare", *BACKUP_REQUESTS, "switch", *RENEW_REQUESTS, *BACKUP_REQUESTS]
+
+
 def test_rotation_stops_if_a_server_does_not_have_the_new_secret(master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]) -> None:
     """The values do not change, and the output lists the completed steps."""
     master.left = 0

@@ -63,6 +63,15 @@ def test_secret_younger_than_max_age_is_not_rotated(rig: Rig, ssod: FakeSsod) ->
     assert rig.run("master_secret", state="prepared", max_age=age.days + 1).changed
 
 
+def test_next_secret_of_a_removed_server_is_replaced_at_any_age(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.generate()
+    abandoned = ssod.prepare_rotation()["next_key_id"]
+    ssod.state["held_by_removed_servers"] = [abandoned]
+    assert rig.run("master_secret_info", rotation=True)["rotation"]["predates_removal"]
+    _unused, result = rig.assert_idempotent("master_secret", state="prepared", max_age=99_999)
+    assert result["secret"]["next_key_id"] not in (abandoned, None)
+
+
 def test_rotation_makes_the_next_secret_current(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode asks every server and predicts the result."""
     ssod.generate()

@@ -126,10 +126,12 @@ def secret_table(secret: Secret) -> Table:
 def rotation_table(rotation: Rotation) -> Table:
     next_key = rotation.next
     backed_up = "verified backup" if next_key and next_key.backup else "NO VERIFIED BACKUP YET"
+    newest = "next" if next_key else "current"
     return key_value_table(
         [
             ("current key id", rotation.current_key_id or "none: not generated yet"),
             ("next key id", f"{next_key.key_id}, {backed_up}" if next_key else "none: no rotation is being prepared"),
+            *([("REMOVED SERVER", f"may have the {newest} secret: rotate to replace it")] if rotation.predates_removal else []),
             *((f"values under {key}", f"{count:,}") for key, count in rotation.values.items()),
             *((f"old versions under {key}", f"{count:,}") for key, count in rotation.old_versions.items()),
             ("to re-encrypt", f"{rotation.left:,} values" if rotation.left else "nothing"),

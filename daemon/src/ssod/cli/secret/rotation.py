@@ -63,12 +63,13 @@ def rotate(  # noqa: PLR0913  the parameters are the flags
 ) -> None:
     """Rotate the master secret: generate, back up, distribute, switch, re-encrypt. Requests continue to work.
 
-    After an interruption, run the command again: it continues where it stopped.
+    After an interruption, run the command again: it continues where it stopped. If a server was removed meanwhile, it begins
+    again with a new secret.
     """
     check_output_path(output)
     session = get_session(context)
     rotation = session.client.get(api_path("secret", "rotation"), Rotation).document
-    if rotation.next is None and rotation.left:
+    if rotation.next is None and rotation.left and not rotation.predates_removal:
         echo(f"the rotation to {rotation.current_key_id} is not finished, and continues now. To rotate again, run this once more")
         protection = read_backup_protection(passphrase_file, recipients or [], reminder)
     else:

@@ -137,6 +137,10 @@ def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
     return f"the master secret is {age} days old: {HINT_ROTATE_KEY}" if age >= SECRET_AGE_WARNING_DAYS else None
 
 
+def unfinished_rotation_warning(reason: str) -> str:
+    return f"a rotation is unfinished, because {reason}: run rotate_secret.yml, or `ssoctl secret rotate` on the master"
+
+
 def audit_failure_summary(attachment: Attachment, problem: AuditProblem) -> str:
     """The status of a server that cannot write its audit log. For all other servers, use `health_summary`."""
     return f"{attachment}: refusing to encrypt and decrypt, because nothing can be audited: {problem.message}"
