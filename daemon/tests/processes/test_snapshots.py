@@ -217,6 +217,38 @@ def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet:
     )  # with it, one could forge a snapshot
 
 
+def test_server_warns_while_its_key_is_from_an_earlier_backup_of_a_playbook(fleet: FleetFactory) -> None:
+    servers = fleet("m1", "m2", prepare=with_snapshots())
+    master, standby = servers["m1"], servers["m2"]
+
+    def record_backup(place: str) -> str:
+        made = master.ok("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]})
+        master.ok("POST", "/v1/secret/backup/verify", {"backup": made["backup"], "identity": str(IDENTITY), "place": place})
+        return str(made["about"]["sha256"])
+
+    def give_key(server: Server, backup: str) -> None:
+        path = server.root / "snapshot-key.json"
+        private_file(server.root / "new", json.dumps(json.loads(path.read_text()) | {"backup": backup})).rename(path)
+
+    def warns(server: Server) -> bool:
+        return "its key for snapshots is from an earlier backup" in server.status()["sentence"]
+
+    place = "m1:/var/backups/ssod/prod.age; /home/ann/backup on the control node"
+    first = record_backup(place)
+    give_key(master, first)
+    give_key(standby, first)
+    record_backup("m1:/srv/by-hand.age")
+    assert (warns(master), warns(standby)) == (False, False)
+
+    second = record_backup(place)
+    give_key(master, second)
+    assert (warns(master), warns(standby)) == (False, True)
+    health = ssoctl("check-health", server=standby)
+    assert (health.returncode, "a retired passphrase or recipient may open its snapshots" in health.stdout) == (1, True)
+    give_key(standby, second)
+    wait_for(lambda: "earlier backup" not in standby.ok("GET", "/v1/health")["sentence"], "the warning ends by itself")
+
+
 @pytest.mark.slow
 def test_destroy_is_saved_although_it_is_not_announced(fleet: FleetFactory, tmp_path: Path) -> None:
     master = fleet("m1", prepare=with_snapshots("interval = 1"))["m1"]

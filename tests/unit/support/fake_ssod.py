@@ -233,6 +233,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "removed": False,
             "audit_problem": "",
             "memory_problem": "",
+            "snapshot_key_problem": "",
             "certificate_expires_at": "2027-11-23T12:00:00Z",
             "certificate": {
                 "key": "1e" * 32,

@@ -10,6 +10,12 @@ from ssod.errors import MSGSPEC_DECODE_ERRORS
 # What a server knows about the file of the recorded backup. "unreadable": it may not look, or the disk does not answer.
 BackupFileState = Literal["intact", "different", "missing", "unreadable"]
 
+# The recorded place of each backup that a playbook has made contains this text. Such a backup gets a new key for snapshots.
+PLACE_OF_PLAYBOOKS = " on the control node"
+OLD_SNAPSHOT_KEY_WARNING = (
+    "its key for snapshots is from an earlier backup, so a retired passphrase or recipient may open its snapshots: run site.yml"
+)
+
 # systemd gives ssod its own, empty ones.
 _PRIVATE_DIRECTORIES = ("/tmp/", "/var/tmp/")  # noqa: S108  only compared
 

@@ -257,6 +257,7 @@ class Health:
             node.seal.problem,
             node.certificate.renewal_problem,
             node.view.ledger_problem,
+            node.view.snapshot_key_problem,
         ]
         warnings = [
             self.certificate_warning(),

@@ -36,11 +36,15 @@ class DatabaseView:
         # What this server has seen, why it cannot store that, and what the database has lost of it.
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
+        self.snapshot_key_problem: str | None = None  # set if the database has a later backup than that of the key
         self.lost_changes = LostChanges()
         # The master's last count of the values under retired secrets, by the secret that was current then.
         self._values_to_re_encrypt: dict[bytes | None, int] = {}
         self._server_reads = DatabaseReadOrder()
         self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
+
+    def set_snapshot_key_problem(self, problem: str | None) -> None:
+        self.snapshot_key_problem = problem
 
     def set_environment(self, environment: Environment, started: float, now: float) -> None:
         self.environment = self.last_known = environment

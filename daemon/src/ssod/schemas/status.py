@@ -87,6 +87,7 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     removed: bool = False
     audit_problem: str = ""
     memory_problem: str = ""
+    snapshot_key_problem: str = ""
     certificate_expires_at: Time
     certificate: Certificate
     uptime_seconds: int = 0

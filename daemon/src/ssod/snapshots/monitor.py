@@ -2,10 +2,12 @@
 
 import asyncio
 from contextlib import suppress
+from pathlib import Path
 
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.config import SnapshotsConfig
 from ssod.core.alerts.conditions import SnapshotAlertFacts
+from ssod.core.backups import OLD_SNAPSHOT_KEY_WARNING
 from ssod.core.durations import format_unix_time
 from ssod.core.snapshots import is_overdue
 from ssod.db.snapshot_notes import Notes
@@ -20,6 +22,7 @@ from ssod.schemas.snapshots import (
     describe_overdue,
     describe_places,
 )
+from ssod.snapshots.key_label import read_backup_label
 from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository, earliest
 
 
@@ -30,6 +33,7 @@ class SnapshotMonitor(ServiceBase):
         super().__init__(context)
         self._repository = repository
         self._config = config
+        self._disk_executor = context.disk_executor
         self._states: list[PlaceState] | None = None
         self.notes = Notes(None, {})
         self._clock_offset = 0.0  # the database's time minus the monotonic time (seconds)
@@ -59,6 +63,14 @@ class SnapshotMonitor(ServiceBase):
             with suppress(DatabaseUnavailable, TimeoutError):
                 async with asyncio.timeout(HEALTH_CHECK_TIMEOUT):
                     await self.refresh()
+                    await self.check_key()
+
+    async def check_key(self) -> None:
+        """A standby that was off while the passphrase changed still has the key for the old one."""
+        if self._config is not None and self._node.settings.may_become_master:
+            backup = await self._disk_executor(read_backup_label, Path(self._config.key_file))
+            is_old = backup is not None and await self._executor(self._repository.has_later_backup, backup)
+            self._node.view.set_snapshot_key_problem(OLD_SNAPSHOT_KEY_WARNING if is_old else None)
 
     def to_database_time(self, monotonic: float) -> int:
         return round((monotonic + self._clock_offset) * MICROSECONDS)

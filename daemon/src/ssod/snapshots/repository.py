@@ -7,6 +7,7 @@ from typing import Annotated, NamedTuple
 import msgspec
 from sqlalchemy import delete, func, insert, select
 
+from ssod.core.backups import PLACE_OF_PLAYBOOKS
 from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.core.snapshot_loss import Checkpoint
 from ssod.db import schema as t
@@ -67,6 +68,13 @@ class SnapshotRepository(Repository):
         has_master = confirmed_at is not None and abs(now / MICROSECONDS - confirmed_at) <= MASTER_LEASE_SECONDS
         notes = parse_notes((row.name, row.kind, row.snapshot, row.error) for row in rows)
         return StoredStates(sorted(states, key=lambda state: (state.kind != "server", state.name)), notes, now, has_master)
+
+    def has_later_backup(self, sha256: str) -> bool:
+        """Whether a playbook has made a backup after this one. Backups that people make with ssoctl do not change the key."""
+        backup = t.backup.c
+        relevant = backup.place.contains(PLACE_OF_PLAYBOOKS) | (backup.sha256 == sha256)
+        newest = self._database.fetch_all(select(backup.sha256).where(relevant).order_by(backup.verified_at.desc()).limit(1))
+        return any(row.sha256 != sha256 for row in newest)
 
     def count_rows(self) -> dict[str, int]:
         """The number of rows in the tables with entries and values."""

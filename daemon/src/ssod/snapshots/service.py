@@ -73,6 +73,8 @@ class SnapshotService(ServiceBase):
     async def _step(self) -> None:
         async with self._stepping:
             node, settings = self._node, self._config.snapshots
+            if node.view.snapshot_key_problem is not None and node.view.environment is not None:
+                await self.monitor.check_key()  # the warning must end soon after a playbook has brought the new key
             if self._scheduler is not None and (node.mastership is Mastership.PASSIVE or self._scheduler.epoch != node.state.epoch):
                 self._stop()
             environment = node.view.environment
