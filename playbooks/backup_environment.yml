@@ -75,3 +75,6 @@
         name: holdfast.sso.recovery
         tasks_from: pair
       when: not ansible_check_mode
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

@@ -18,3 +18,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: backup
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

@@ -69,3 +69,6 @@
 
 - name: Name the clients that this run has not updated
   ansible.builtin.import_playbook: guard/clients.yml
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

@@ -73,3 +73,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: renew
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

@@ -20,3 +20,7 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: rotate
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml
+  when: _sso_follows_removal is not defined  # remove_server.yml ends with this play too

@@ -30,3 +30,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: ca/end
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

@@ -24,15 +24,17 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, kept_names
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history, kept_names
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
+
+HOST_FILES = ("server.pem", "ca.pem", "server.key", ca_history.FILE_NAME)
 
 
 class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("pki_dir",)
     SPEC = {
-        "act": {"type": "str", "choices": ["make", "issue", "revoke"], "required": True},
+        "act": {"type": "str", "choices": ["make", "issue", "revoke", "record"], "required": True},
         "pki_dir": {"type": "path", "required": True},
         "name": {"type": "str", "default": "ca"},
         "environment": {"type": "str"},
@@ -49,6 +51,7 @@ class ActionModule(ControlNodeAction):
         "found": {"type": "str", "default": ""},
         "found_in": {"type": "path"},
         "trusted": {"type": "str"},
+        "is_folder_old": {"type": "bool", "default": False},
         "revoked": {"type": "list", "elements": "dict"},
     }
     SPEC_RULES = {
@@ -69,6 +72,11 @@ class ActionModule(ControlNodeAction):
     def _make(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         return make_ca(files, stem, options["environment"], options["days"], replace_expired=options["replace_expired"], check_mode=self._task.check_mode)
 
+    def _record(self, options: dict[str, t.Any], files: ControlNodeFiles, _stem: str) -> dict[str, t.Any]:
+        if not self._task.check_mode:
+            ca_history.record_change(files, options["pki_dir"], utc_now())
+        return {"changed": True}
+
     def _issue(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Return the files that the host needs. Empty if it has them already. While the CA's key is lost, the host keeps its
         certificate.
@@ -79,8 +87,12 @@ class ActionModule(ControlNodeAction):
         now, request, directory = utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
         host_files = ownership.parse_host_files(options["found"])
-        before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
+        before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in HOST_FILES}
         current = next(iter(load_certificates(before["server.pem"].content)), None)
+        if options["is_folder_old"]:
+            if current is not None:
+                return {"complete": True, "certificate": ca.certificate_to_pem(current), "install": []}
+            _require_trusted(authority, options["trusted"], options["host"])
         spec, dropped_names = _describe_certificate(options, current)
         if not request and not ca.is_host_public_key(before["server.key"].content):
             return {"complete": False, "dropped_names": dropped_names}
@@ -94,7 +106,10 @@ class ActionModule(ControlNodeAction):
             _record_issued(files, stem, issued)
             current = issued
         certificate = ca.certificate_to_pem(current) if current else ""
-        install = _files_to_install(before, {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]})
+        # The history is last, so that a host never claims a step that it has not taken.
+        history = "" if options["is_folder_old"] else ca_history.content_for_host(files, options["pki_dir"], before[ca_history.FILE_NAME].content)
+        wanted = {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"], ca_history.FILE_NAME: history}
+        install = _files_to_install(before, wanted)
         is_complete = not (is_due or install)
         if not is_complete and not request:
             return {"complete": False, "dropped_names": dropped_names}
@@ -116,6 +131,11 @@ class ActionModule(ControlNodeAction):
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
+
+
+def _require_trusted(authority: t.Any, trusted: str, host: str) -> None:
+    if authority not in load_certificates(trusted.encode()):
+        raise ca.CaError(f"{host} needs a certificate, but the other hosts no longer trust this CA: get the newer folder, and run this again")
 
 
 def _describe_certificate(options: t.Mapping[str, t.Any], current: t.Any) -> tuple[ca.CertificateSpec, list[str]]:

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Admits a run that changes an environment: this control node must have the environment's files, keep new ones, and get the lock.
+"""Admits a run that changes an environment: this control node must have the environment's newest files, keep new ones, and get the lock.
 
-plugin_utils/_control_node/ownership.py and runner.py decide.
+plugin_utils/_control_node/ownership.py, old_folder.py and runner.py decide.
 """
 
 from __future__ import annotations
@@ -13,17 +13,20 @@ import glob
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import PROTECTION_SPEC, read_backup_settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_history import read_ca_fingerprints, read_known_cas
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 
 try:
     from cryptography import x509
@@ -50,6 +53,7 @@ class ActionModule(ControlNodeAction):
             },
         },
         "authorities": {"type": "list", "elements": "str", "default": ["ca"]},
+        "issuer": {"type": "str", "default": "ca"},
         "hosts": {"type": "list", "elements": "str", "required": True},
         "left_out": {"type": "list", "elements": "dict", "default": []},
         "watching": {"type": "list", "elements": "str", "default": []},
@@ -63,23 +67,61 @@ class ActionModule(ControlNodeAction):
         "backup_dir": {"type": "path"},
         "makes_backup": {"type": "bool", "default": False},
         "always_writes": {"type": "list", "elements": "str", "choices": ["ca", "backup"], "default": []},
+        "playbook": {"type": "str", "default": "control_node"},
+        "earlier": {"type": "dict", "default": {}},
+        "is_compared": {"type": "bool", "default": False},
+        "removed_host": {"type": "str"},
+        **PROTECTION_SPEC,
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         name_errors = certificate_name_errors(options["hosts"]) if options["make_ca"] else []
         if name_errors:
             return refusal(name_errors)
-        verdict = self._check_ownership(options, files) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
-        if verdict.refusals:
-            return refusal([*verdict.refusals[1:], *_unmounted_hints(options["pki_dir"])], verdict.refusals[0])
-        if errors := lasting_errors(_files_to_write(options), files.has_password):
-            return refusal(errors)
+        # An incident may run other playbooks as its steps.
+        playbook = options["earlier"]["playbook"] if options["earlier"].get("playbook") in INCIDENT_PLAYBOOKS else options["playbook"]
+        _refuse_wrong_folder(options, files, self._task_vars.get("ansible_inventory_sources") or [])
+        results = self._collect_host_results(options)
+        found = {name: ownership.parse_host_contents(each["stdout"]) for name, each in results.items() if each.get("rc") == 0}
+        found.pop(options["removed_host"], None)  # it may be in other hands
+        compared = comparison.compare_with_hosts(playbook, options, files, {} if options["is_compared"] else found)
+        if playbook == "status":
+            return {"notes": compared.verdict.notes}
+        verdict = self._check_ownership(options, files, results, compared) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
+        if refused := _find_refusal(options, files, verdict.refusals, compared.verdict.refusals):
+            return refused
         locked = {} if self._task.check_mode else lock_environment(options["control_dir"], options["pki_dir"])
         if locked.get("failed"):
             return locked
-        made = self._make_ca(options, files) if options["make_ca"] else {}
-        result = made or {"known": list(verdict.known)}
-        return {**result, **locked, "changed": _leave_note(options, files, self._task.check_mode) or bool(made)}
+        if options["make_ca"]:
+            made = self._make_ca(options, files)
+            result = {**(made or {"known": list(verdict.known)}), **locked, "changed": bool(made)}
+        else:
+            result = {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, files, compared, found)}
+            result["warnings"] = [*locked.get("warnings", ()), *compared.verdict.notes, *read_backup_settings(options).warnings]
+        return {**result, "changed": _leave_note(options, files, self._task.check_mode) or result["changed"]}
+
+    def _begin_run(self, options: dict[str, t.Any], files: ControlNodeFiles, compared: comparison.Comparison, found: comparison.HostFiles) -> dict[str, t.Any]:
+        """The results that later plays need. In an incident, a folder that lacks only revocations gets them here."""
+        earlier, old_parts = options["earlier"], compared.verdict.old_parts
+        listing = earlier.get("listing") or list_directories(filter(None, (options["pki_dir"], options["backup_dir"])))
+        keeps_ca = "ca" in old_parts or ("crl" in old_parts and not options["needs_keys"])
+        adopts = "crl" in old_parts and not keeps_ca
+        if adopts and not self._task.check_mode:
+            comparison.adopt_revocations(files, options["pki_dir"], options["authorities"], compared.hosts, utc_now())
+        return {
+            "changed": adopts,
+            "notes": list(dict.fromkeys([*earlier.get("notes", ()), *compared.verdict.notes])),
+            "listing": listing,
+            "kept_ca": comparison.describe_kept_ca(compared.hosts, found) if keeps_ca else {},
+            "history": compared.history,
+            "history_holders": comparison.list_history_holders(compared.history, found),
+        }
+
+    def _collect_host_results(self, options: dict[str, t.Any]) -> dict[str, t.Any]:
+        results = {name: self._task_vars["hostvars"][name].get("__sso_found") for name in options["hosts"]}
+        results.update({each["item"]: each for each in options["left_out"] if "item" in each})
+        return {name: each for name, each in results.items() if each is not None and not each.get("skipped")}
 
     def _make_ca(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         wanted = options["make_ca"]
@@ -89,21 +131,15 @@ class ActionModule(ControlNodeAction):
         except ca.CaError as error:
             raise ControlNodeFileError(f"{stem}: {error}") from None
 
-    def _check_ownership(self, options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.HostOwnershipVerdict:
-        directory = options["control_dir"]
-        if ownership.is_read_as_inventory(directory, filter(os.path.isdir, self._task_vars.get("ansible_inventory_sources") or [])):
-            raise ControlNodeFileError(
-                f"Ansible reads {directory} as a part of the inventory, with the passphrase in it: move it to a hidden folder, such as"
-                f" {os.path.join(os.path.dirname(directory), '.holdfast')}, and set sso_control_dir to that"
-            )
-        _refuse_if_ca_moved(files, f"{options['pki_dir']}/ca.pem", options["environment"])
-        node = self._inspect_control_node(options, files)
-        results = {name: self._task_vars["hostvars"][name].get("__sso_found") for name in options["hosts"]}
-        results.update({each["item"]: each for each in options["left_out"] if "item" in each})
+    def _check_ownership(
+        self, options: dict[str, t.Any], files: ControlNodeFiles, results: t.Mapping[str, t.Any], compared: comparison.Comparison
+    ) -> ownership.HostOwnershipVerdict:
+        # A host whose history has one of our CAs is ours, even if a colleague has replaced the CA since.
+        newer = [digest for host in compared.hosts for digest in host.state.trusted] if "ca" in compared.verdict.old_parts else []
+        node = self._inspect_control_node(options | {"known": [*options["known"], *newer]}, files)
         hosts = [
             _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
             for name, each in results.items()
-            if each is not None and not each.get("skipped")
         ]
         return ownership.check_host_ownership(node, hosts)
 
@@ -111,7 +147,7 @@ class ActionModule(ControlNodeAction):
     def _inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:
         directory, passphrase = options["pki_dir"], options["passphrase_file"]
         required = [f"{directory}/{name}.{kind}" for name in options["authorities"] for kind in ("pem", "key")]
-        known = {digest for name in ("ca", "ca-new", "former") for digest in _read_ca_fingerprints(files, f"{directory}/{name}.pem")} | set(options["known"])
+        known = read_known_cas(files, directory).union(options["known"])
         unusable = [error for name in options["authorities"] for error in _unusable_ca_errors(files, f"{directory}/{name}", options["needs_keys"])]
         if options["needs_passphrase"]:
             unusable += _unreadable_file_errors(files, passphrase)
@@ -125,6 +161,16 @@ class ActionModule(ControlNodeAction):
             others=_other_environments_cas(files, options["control_dir"], known),
             is_new=options["is_new"],
         )
+
+
+def _find_refusal(options: dict[str, t.Any], files: ControlNodeFiles, not_ours: t.Sequence[str], too_old: t.Sequence[str]) -> dict[str, t.Any] | None:
+    """The first line of `not_ours` is a heading."""
+    if not_ours:
+        return refusal([*not_ours[1:], *_unmounted_hints(options["pki_dir"])], not_ours[0])
+    if too_old:
+        return refusal(too_old, f"this folder or inventory is older than the environment: {NOTHING_CHANGED}")
+    errors = lasting_errors(_files_to_write(options), files.has_password)
+    return refusal(errors) if errors else None
 
 
 def _files_to_write(options: dict[str, t.Any]) -> list[LastingFile]:
@@ -170,6 +216,18 @@ def _leave_note(options: dict[str, t.Any], files: ControlNodeFiles, check_mode: 
     return True
 
 
+def _refuse_wrong_folder(options: dict[str, t.Any], files: ControlNodeFiles, inventories: t.Sequence[str]) -> None:
+    if not options["uses_ca"]:
+        return
+    directory = options["control_dir"]
+    if ownership.is_read_as_inventory(directory, filter(os.path.isdir, inventories)):
+        raise ControlNodeFileError(
+            f"Ansible reads {directory} as a part of the inventory, with the passphrase in it: move it to a hidden folder, such as"
+            f" {os.path.join(os.path.dirname(directory), '.holdfast')}, and set sso_control_dir to that"
+        )
+    _refuse_if_ca_moved(files, f"{options['pki_dir']}/ca.pem", options["environment"])
+
+
 def _refuse_if_ca_moved(files: ControlNodeFiles, path: str, environment: str) -> None:
     content = files.read(path) if os.path.exists(path) else b""
     if content.startswith(CA_MOVED_NOTE):
@@ -185,16 +243,6 @@ def _parse_host_result(name: str, result: t.Mapping[str, t.Any], **flags: bool) 
     if result.get("rc") != 0:
         return ownership.HostTrust(name, unreachable_reason=str(result.get("msg") or "it does not answer").strip(), **flags)
     return ownership.HostTrust.from_output(name, str(result["stdout"]), **flags)
-
-
-def _read_ca_fingerprints(files: ControlNodeFiles, path: str) -> list[str]:
-    """The fingerprints of the CAs in a file. Empty if the file is missing."""
-    if not os.path.exists(path):
-        return []
-    try:
-        return [ownership.certificate_fingerprint(each) for each in load_certificates(files.read(path))]
-    except ValueError:
-        raise ControlNodeFileError(f"{path} is damaged: put back the right version. If it is in git, see whether a conflict was left in it") from None
 
 
 def _unusable_ca_errors(files: ControlNodeFiles, stem: str, needs_key: bool) -> list[str]:
@@ -218,8 +266,8 @@ def _crl_errors(files: ControlNodeFiles, path: str) -> list[str]:
         return [str(error)]
     except ValueError:
         return [
-            f"{path} is damaged. After a conflict in git, keep either version. If a server was revoked only in the other one, put it into the"
-            " inventory again, and run remove_server.yml once more"
+            f"{path} is damaged. After a conflict in git, keep the version of the colleague who has changed the hosts last. If a server was"
+            " revoked only in the other one, put it into the inventory again, and run remove_server.yml once more"
         ]
     return []
 
@@ -240,7 +288,7 @@ def _other_environments_cas(files: ControlNodeFiles, control_dir: str, known: t.
     for parent in dict.fromkeys((os.path.dirname(control_dir), os.path.expanduser("~/.config/holdfast"))):
         for path in glob.glob(f"{glob.escape(parent)}/*/pki/ca*.pem"):
             try:
-                digests = _read_ca_fingerprints(files, path)
+                digests = read_ca_fingerprints(files, path)
             except (ControlNodeFileError, ValueError):
                 continue  # it belongs to another environment, and does not matter here
             directories.update({digest: os.path.dirname(os.path.dirname(path)) for digest in digests if digest not in known})

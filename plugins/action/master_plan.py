@@ -7,18 +7,34 @@
 from __future__ import annotations
 
 import dataclasses
-import os
 import typing as t
 
-from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.action.tls_files import make_script
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS, judge_folder
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import parse_host_contents
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_backup, find_shares_recipient
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import BackupSettings, MasterRun, master_errors, plan_master
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master import backup_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import (
+    PROTECTION_SPEC,
+    read_backup_settings,
+    read_folder_backup,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
+    BackupSettings,
+    MasterPlan,
+    MasterRun,
+    master_errors,
+    plan_master,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
 
 SPEC: dict[str, t.Any] = {
-    "purpose": {"type": "str", "choices": ["site", "backup", "rotate"], "required": True},
+    "purpose": {"type": "str", "choices": ["site", "backup", "rotate", "passphrase"], "required": True},
     "environment": {"type": "str", "required": True},
     "first_master": {"type": "str", "required": True},
     "is_cluster": {"type": "bool", "default": False},
@@ -29,26 +45,24 @@ SPEC: dict[str, t.Any] = {
     "predicted_snapshots": {"type": "bool"},
     "backup_dir": {"type": "path", "required": True},
     "passphrase_file": {"type": "path", "required": True},
-    "may_replace_passphrase": {"type": "bool", "default": False},
-    "recipients": {"type": "list", "elements": "str", "default": []},
-    "shares": {"type": "dict", "default": {}},
+    **PROTECTION_SPEC,
+    "backup_on_host": {"type": "str", "default": ""},
+    "control_node": {"type": "dict", "default": {}},
     "caller": {"type": "str"},
 }
 RUN_OPTIONS = ("purpose", "environment", "first_master", "is_cluster", "must_be_master", "silent", "configured", "predicted_snapshots", "backup_files")
+# Each purpose is judged as this playbook, unless it is a step of an incident. No rotation works without its backup.
+PLAYBOOKS = {"site": "site", "backup": "backup_secret", "rotate": "rotate_secret", "passphrase": "change_passphrase"}
+REFUSED_STEPS = {
+    "site": "no backup was made",
+    "backup": "no backup was made",
+    "rotate": "the master secret was NOT rotated",
+    "passphrase": "the passphrase was not changed",
+}
+NO_HISTORY = {"history": "", "history_takers": [], "is_new_period": False, "notes": []}
 
 
-def read_backup_settings(options: t.Mapping[str, t.Any]) -> BackupSettings:
-    return BackupSettings(
-        passphrase_file=options["passphrase_file"],
-        has_passphrase=os.path.isfile(options["passphrase_file"]),
-        may_replace_passphrase=options["may_replace_passphrase"],
-        own_recipients=options["recipients"],
-        uses_shares=bool(options["shares"]),
-        shares_recipient=find_shares_recipient(options["backup_dir"], options["shares"]) if options["shares"] else None,
-    )
-
-
-class ActionModule(ActionBase):
+class ActionModule(ShellAction):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
         task_vars = task_vars or {}
@@ -73,10 +87,48 @@ class ActionModule(ActionBase):
         recorded = (state["secret"] or {}).get("backup")
         kept = find_backup(options["backup_dir"], recorded["key_id"], recorded["sha256"], backup.recipients) if recorded else None
         plan = plan_master(run, state, backup, kept)
+        has_backups = plan.is_available and state["secret"] is not None
+        compared = self._compare_with_history(options, backup, plan, state["environment"]["id"]) if has_backups else NO_HISTORY
+        if compared.get("failed"):
+            return compared
+        result = dataclasses.asdict(plan) | compared
         # Shares and the key for snapshots are made only together with a backup.
-        makes_backup = plan.needs_secret or plan.needs_backup or run.purpose == "rotate" or (run.purpose == "backup" and plan.needs_shares)
-        if makes_backup and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
+        makes_backup = result["needs_backup"] or run.purpose in ("rotate", "passphrase") or (run.purpose == "backup" and result["needs_shares"])
+        if (plan.needs_secret or makes_backup) and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
             return refusal(errors)
+        # The first play of a playbook has warned already, before this run could make a passphrase.
+        warnings = [*state.get("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
         # The facts have the host's Python, if Ansible has just found it.
-        passed_on = {name: state[name] for name in ("ansible_facts", "warnings") if name in state}
-        return {"changed": False, **passed_on, **dataclasses.asdict(plan)}
+        return {"changed": False, "ansible_facts": state.get("ansible_facts", {}), "warnings": warnings, **result}
+
+    def _compare_with_history(self, options: t.Mapping[str, t.Any], backup: BackupSettings, plan: MasterPlan, environment_id: str) -> dict[str, t.Any]:
+        """The results that depend on the history of the backups, or a refusal.
+
+        The first play of a playbook has compared the folder too. But it may not have asked the master, and has saved the time for testing
+        the passphrase.
+        """
+        first_play, purpose = options["control_node"], options["purpose"]
+        on_master = parse_host_contents(self.run_script(make_script(backup_history.host_paths(options["backup_on_host"]))))
+        own = backup_history.read_folder_sources(options["backup_dir"])
+        seen = backup_history.parse_history(first_play.get("history", "").encode())
+        history = backup_history.merge_history([*backup_history.parse_host_sources(on_master), *filter(None, [seen]), *own], environment_id)
+        folder = read_folder_backup(ControlNodeFiles(AnsibleVault(self._loader)), backup, own, history, must_test=purpose != "site" or plan.needs_backup)
+        is_incident = first_play.get("playbook") in INCIDENT_PLAYBOOKS and purpose != "rotate"
+        verdict = judge_folder(first_play["playbook"] if is_incident else PLAYBOOKS[purpose], backup=folder, history=history)
+        if verdict.refusals:
+            return refusal(verdict.refusals, f"this folder or inventory is older than the environment, so {REFUSED_STEPS[purpose]}")
+        if verdict.notes:
+            skipped = dict.fromkeys(("needs_backup", "needs_shares", "needs_snapshot_key_copies"), False)
+            return {**NO_HISTORY, **skipped, "notes": verdict.notes, "kept_backup": None}
+        text = backup_history.format_history(environment_id, history)
+        holders = set(first_play.get("history_holders", ())) if first_play.get("history") == text else set()
+        if on_master.get(backup_history.PATH_ON_SERVERS) == text.strip().encode():
+            holders.update([plan.master] if first_play else plan.history_keepers)
+        is_new_period = bool(history) and folder.must_test and not folder.matches(history[-1])
+        return {
+            **NO_HISTORY,
+            "history": text,
+            "history_takers": [name for name in plan.history_keepers if name not in holders],
+            "is_new_period": is_new_period,
+            "needs_backup": plan.needs_backup or is_new_period,
+        }

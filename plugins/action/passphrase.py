@@ -22,6 +22,12 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 PASSPHRASE_LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits
 
 
+def generate_passphrase() -> str:
+    passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(PASSPHRASE_LENGTH))
+    hide_in_output([passphrase])
+    return passphrase
+
+
 def announcement(path: str, is_encrypted: bool) -> str:
     text = f"A PASSPHRASE FOR BACKUPS WAS MADE: {path} on this control node. Put a copy into your password manager or safe, apart from the backups"
     return f"{text}. To read it: ansible-vault view {path}" if is_encrypted else text
@@ -39,8 +45,6 @@ class ActionModule(ControlNodeAction):
         if self._task.check_mode:
             files.require_encryptable(options["path"], like=options["encrypted_like"])
             return result
-        passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(PASSPHRASE_LENGTH))
-        hide_in_output([passphrase])
-        files.write_secret(options["path"], f"{passphrase}\n".encode(), like=options["encrypted_like"])
+        files.write_secret(options["path"], f"{generate_passphrase()}\n".encode(), like=options["encrypted_like"])
         # This task prints the announcement itself, because people must read it even if the run ends before the next task.
         return result | {"msg": announcement(options["path"], files.has_password), "_ansible_verbose_always": True}

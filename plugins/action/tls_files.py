@@ -19,6 +19,7 @@ SCRIPT = """for file in {paths}; do
   stat --format '== %a %U %G %n' "$file"
   case $file in
     *.key) ! grep -q -x -e '-----BEGIN PRIVATE KEY-----' "$file" || openssl pkey -in "$file" -pubout </dev/null ;;
+    *.age) head -c 110 "$file" | base64 ;;
     *) cat "$file" ;;
   esac
   echo
@@ -30,13 +31,17 @@ def quote_path(path: str) -> str:
     return "~/" + shlex.quote(path[2:]) if path.startswith("~/") else shlex.quote(path)
 
 
+def make_script(paths: t.Iterable[str]) -> str:
+    return SCRIPT.format(paths=" ".join(map(quote_path, paths)))
+
+
 class ActionModule(ShellAction):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         had_pipelining = self._connection.is_pipelining_enabled()
         try:
-            files = self.run_first_script(SCRIPT.format(paths=" ".join(map(quote_path, options["paths"]))))
+            files = self.run_first_script(make_script(options["paths"]))
         except AnsibleActionFail as error:
             return {"failed": True, "rc": 1, "msg": error.message}
         result = {"changed": False, "rc": 0, "stdout": files.rstrip("\n"), "stdout_lines": files.splitlines()}

@@ -24,8 +24,9 @@ options:
       - V(make) makes the CA if it does not exist.
       - V(issue) issues a certificate if the host needs a new one.
       - V(revoke) adds certificates to the list of revoked certificates.
+      - V(record) notes the time of a step of the CA's replacement, so that hosts recognize an older folder.
     type: str
-    choices: [make, issue, revoke]
+    choices: [make, issue, revoke, record]
     required: true
   pki_dir:
     description: The CA's directory on the control node. A relative path begins at the directory in which the playbook was started.
@@ -94,6 +95,11 @@ options:
   trusted:
     description: The CAs that the host must trust, as PEM.
     type: str
+  is_folder_old:
+    description: Whether the hosts have a newer CA than this control node. Then O(act=issue) replaces no certificate.
+    type: bool
+    default: false
+    version_added: 0.5.0
   revoked:
     description: Certificates to revoke, each with C(serial), in hexadecimal, and C(revoked_at). With C(key), also all that were issued for this key.
     type: list

@@ -18,6 +18,7 @@ author:
 description:
   - Compares the CAs that the hosts trust with the CA on this control node. The task fails if a host belongs to another environment, or if
     this control node lacks a file that the environment needs.
+  - It also fails if the folder is older than the hosts (docs/operations/control-node.md), unless O(playbook) is for an incident.
   - The role P(holdfast.sso.pki#role) uses this module. The module evaluates the files that the role's task file C(tasks/control_node.yml)
     has found on the hosts.
   - In a job of AWX or of a CI system, the task also fails if the run would write a key, a passphrase or a backup that does not outlast the job.
@@ -123,6 +124,52 @@ options:
     choices: [ca, backup]
     default: []
     version_added: 0.2.0
+  issuer:
+    description: The CA that issues now, by the name of its files.
+    type: str
+    default: ca
+    version_added: 0.5.0
+  playbook:
+    description: The name of the playbook. With V(status), the task only returns RV(notes).
+    type: str
+    default: control_node
+    version_added: 0.5.0
+  earlier:
+    description: The result of this task in a playbook that imports this one.
+    type: dict
+    default: {}
+    version_added: 0.5.0
+  is_compared:
+    description: Whether this run has compared the folder with the hosts already.
+    type: bool
+    default: false
+    version_added: 0.5.0
+  removed_host:
+    description: A host that this run removes. Its files do not count in the comparison.
+    type: str
+    version_added: 0.5.0
+  may_replace_passphrase:
+    description: The C(sso_backup_new_passphrase).
+    type: bool
+    default: false
+    version_added: 0.5.0
+  recipients:
+    description: The C(sso_backup_recipients).
+    type: list
+    elements: str
+    default: []
+    version_added: 0.5.0
+  shares:
+    description: The C(sso_backup_shares).
+    type: dict
+    default: {}
+    version_added: 0.5.0
+  reused:
+    description: The C(sso_backup_reuse_retired).
+    type: list
+    elements: str
+    default: []
+    version_added: 0.5.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
   - holdfast.sso._control_node.attributes
@@ -146,4 +193,36 @@ known:
   returned: success, unless a CA was made
   type: list
   elements: str
+playbook:
+  description: O(playbook), or the incident of which it is a step.
+  returned: success, without O(make_ca)
+  type: str
+  version_added: 0.5.0
+notes:
+  description: In what the folder is old, and which steps the run skips.
+  returned: success, without O(make_ca)
+  type: list
+  elements: str
+  version_added: 0.5.0
+listing:
+  description: The folder's files at the start of the run.
+  returned: success, without O(make_ca)
+  type: dict
+  version_added: 0.5.0
+kept_ca:
+  description: If the folder's CA is old, the C(trusted) CAs and the C(crls) that the hosts keep. Otherwise empty.
+  returned: success, without O(make_ca)
+  type: dict
+  version_added: 0.5.0
+history:
+  description: The history of the backups, as far as the folder and the hosts know it.
+  returned: success, without O(make_ca)
+  type: str
+  version_added: 0.5.0
+history_holders:
+  description: The servers that have RV(history).
+  returned: success, without O(make_ca)
+  type: list
+  elements: str
+  version_added: 0.5.0
 """

@@ -22,7 +22,7 @@ options:
   purpose:
     description: The playbook's purpose. Only V(site) continues if the master does not answer.
     type: str
-    choices: [site, backup, rotate]
+    choices: [site, backup, rotate, passphrase]
     required: true
   environment:
     description: The C(sso_environment).
@@ -79,6 +79,22 @@ options:
     description: The C(sso_backup_shares).
     type: dict
     default: {}
+  reused:
+    description: The C(sso_backup_reuse_retired).
+    type: list
+    elements: str
+    default: []
+    version_added: 0.5.0
+  backup_on_host:
+    description: The path of the backup on the master.
+    type: str
+    default: ""
+    version_added: 0.5.0
+  control_node:
+    description: The result of M(holdfast.sso.control_node) in the first play of this run.
+    type: dict
+    default: {}
+    version_added: 0.5.0
   caller:
     description: The Unix user who asks C(ssod).
     type: str
@@ -144,4 +160,38 @@ standbys:
   returned: success
   type: list
   elements: str
+all_standbys:
+  description: All enrolled standbys.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.5.0
+history:
+  description: The history of the backups, as the servers should have it. Empty if the master was not asked.
+  returned: success
+  type: str
+  version_added: 0.5.0
+history_keepers:
+  description: The servers of this run that keep the history.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.5.0
+history_takers:
+  description: Those of RV(history_keepers) that lack RV(history).
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.5.0
+is_new_period:
+  description: Whether a new backup gets another passphrase or other recipients than the last one.
+  returned: success
+  type: bool
+  version_added: 0.5.0
+notes:
+  description: Why an incident must make no backup from this folder. Empty if it may.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.5.0
 """

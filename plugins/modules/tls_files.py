@@ -18,6 +18,7 @@ author:
 description:
   - Returns the permissions and the content of each file that exists.
   - For a file whose name ends with C(.key), it returns only the public key. If the host has no C(openssl), it returns no content for it.
+  - For a backup, whose name ends with C(.age), it returns only the beginning of the header, in base64.
 options:
   paths:
     description: The files.

@@ -17,7 +17,7 @@ from support import runbooks
 
 PAGES = sorted(path.stem for path in runbooks.DIRECTORY.glob("*.md") if path.stem != "README")
 # The programs that a command can begin with.
-PROGRAMS = re.compile(r"(?:ansible-playbook|ssoctl|systemctl|journalctl|crm_\w+|stonith_admin|corosync-\w+|attrd_updater|sed|mv|pg_\w+|df|runuser|/usr/)")
+PROGRAMS = re.compile(r"ansible-playbook|ssoctl|systemctl|journalctl|crm_\w+|stonith_admin|corosync-\w+|attrd_updater|sed|mv|rm|grep|pg_\w+|df|runuser|/usr/")
 
 
 def commands(page: str) -> list[str]:

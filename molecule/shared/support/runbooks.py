@@ -1,6 +1,6 @@
 """Runs the runbooks: a scenario executes the shell blocks of a page in docs/runbooks.
 
-Lines that begin with `ansible-playbook` run on the control node, all others on the host that the scenario names. Words in capitals are
+Lines with `ansible-playbook` or FOLDER run on the control node, all others on the host that the scenario names. Words in capitals are
 replaced by the scenario's values. The output is compared with the output that the page shows. The scenario decides when each block runs.
 """
 
@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
+from .administrators import run_on_control_node
 from .environment import Environment
 from .hosts import PROJECT
 from .report import Report
@@ -21,7 +22,7 @@ from .report import Report
 DIRECTORY = PROJECT / "docs" / "runbooks"
 HEADINGS = ("What you see", "What still works", "What to run", "What it prints", "How long it takes", "How to undo it")
 # The placeholders that a command may contain, besides INVENTORY.
-PLACEHOLDERS = {"HOST", "FILE", "APP", "NAME", "VERSION", "TIME"}
+PLACEHOLDERS = {"HOST", "FILE", "FOLDER", "APP", "NAME", "VERSION", "TIME"}
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 log = logging.getLogger(__name__)
@@ -91,8 +92,11 @@ class Runbook:
         self.seconds += time.monotonic() - began
 
     def _run_command(self, at: str, line: str, placeholders: dict[str, str]) -> tuple[int, str]:
+        is_about_folder = "FOLDER" in line
         for word, replacement in placeholders.items():
             line = re.sub(rf"\b{word}\b", replacement, line)
+        if is_about_folder:
+            return run_on_control_node(self._env, line)
         argv = shlex.split(line, comments=True)
         if argv[0] == "ansible-playbook":
             inventory = argv.index("-i")

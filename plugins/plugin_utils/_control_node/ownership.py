@@ -41,6 +41,10 @@ def parse_host_files(output: str) -> dict[str, HostFile]:
     return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends, strict=False)}
 
 
+def parse_host_contents(output: str) -> dict[str, bytes]:
+    return {path: file.content for path, file in parse_host_files(output).items()}
+
+
 def certificate_fingerprint(certificate: x509.Certificate) -> str:
     """SHA-256 in hex, as in ssod's status."""
     return certificate.fingerprint(hashes.SHA256()).hex()
@@ -104,7 +108,7 @@ def check_host_ownership(node: ControlNodePki, hosts: t.Sequence[HostTrust]) -> 
             for host in hosts
             if host.is_monitoring_only
             for each in _trusted_cas(host)
-            if _environment_name_of_ca(each) == node.environment
+            if environment_name_of_ca(each) == node.environment
         }
     foreign = [(host.name, path, each[0]) for host in hosts for path, each in host.authorities.items() if not known & set(map(certificate_fingerprint, each))]
     if foreign:
@@ -126,7 +130,8 @@ def _host_trusts_known_ca(host: HostTrust, known: t.Collection[str]) -> bool:
     return any(certificate_fingerprint(each) in known for each in _trusted_cas(host))
 
 
-def _environment_name_of_ca(authority: x509.Certificate) -> str | None:
+def environment_name_of_ca(authority: x509.Certificate) -> str | None:
+    """None if Holdfast has not made this CA."""
     match = _HOLDFAST_CA_NAME_PATTERN.fullmatch(common_name(authority.subject))
     return match["environment"] if match else None
 
@@ -139,7 +144,7 @@ def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str,
     refusals = ["refused: a host belongs to an environment whose files this control node does not have"]
     for digest, authority in {certificate_fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
         names, paths = (sorted({each[part] for each in foreign if certificate_fingerprint(each[2]) == digest}) for part in (0, 1))
-        environment = _environment_name_of_ca(authority) or "unknown"
+        environment = environment_name_of_ca(authority) or "unknown"
         refusals.append(f"{', '.join(names)}: environment {environment}, according to the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
         if digest in node.others:
             refusals.append(
@@ -152,9 +157,9 @@ def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str,
         )
         return refusals
     if node.has_ca:
-        refusals.append(f"the CA in {node.directory} is a different one, even if it has the same name")
+        refusals.append(f"the CA in {node.directory} is a different one, even if it has the same name. If a colleague has replaced the CA, get their folder")
     refusals += _missing_file_errors(node)
-    if not any(_environment_name_of_ca(authority) for _unused, _unused, authority in foreign):
+    if not any(environment_name_of_ca(authority) for _unused, _unused, authority in foreign):
         refusals.append(
             "if the CA is your own, set sso_certificate_source to files, as before. To change to a CA of the environment, see"
             " docs/operations/certificates.md#certificates-of-your-own-ca"

@@ -152,6 +152,7 @@ NEEDS: dict[str, list[Need]] = {
     "answer_lost_master": [SERVER],
     "backup_environment": [SERVER, DATABASE, _chosen_host("sso_drill_host")],
     "backup_secret": [SERVER],
+    "change_passphrase": [SERVER],
     # The role password checks the other variables, because they may be variables of the target.
     "change_password": [_inventory, _chosen_host("sso_target", otherwise=lambda run: _limit_errors(run, ["localhost"], "the control node"))],
     "control_node": [_group(*CERTIFIED_GROUPS)],

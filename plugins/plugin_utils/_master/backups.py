@@ -21,7 +21,7 @@ Fields = t.Mapping[str, t.Any]
 def list_backups(directory: str, key_id: str | None) -> list[dict[str, t.Any]]:
     """The backups that contain this secret, the newest last."""
     backups = []
-    for about_path, about in _read_descriptions(directory, f"*.age{ABOUT_SUFFIX}", {"key_ids", "made_at", "sha256", "protection"}):
+    for about_path, about in read_descriptions(directory, f"*.age{ABOUT_SUFFIX}", {"key_ids", "made_at", "sha256", "protection"}):
         path = about_path.removesuffix(ABOUT_SUFFIX)
         if key_id in about["key_ids"] and pathlib.Path(path).is_file():
             backups.append({"path": path, "recipients": about.get("recipients", [])} | {name: about[name] for name in ("made_at", "sha256", "protection")})
@@ -37,12 +37,12 @@ def find_backup(directory: str, key_id: str | None, sha256: str, recipients: t.S
 
 def find_shares_recipient(directory: str, shares: Fields) -> str | None:
     """The age recipient of the newest shares with these holders and this threshold."""
-    escrows = [escrow for _path, escrow in _read_descriptions(directory, "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
+    escrows = [escrow for _path, escrow in read_descriptions(directory, "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
     matching = [each for each in escrows if each["holders"] == shares["holders"] and each["threshold"] == int(shares["threshold"])]
     return matching[-1]["recipient"] if matching else None
 
 
-def _read_descriptions(directory: str, pattern: str, required: set[str]) -> list[tuple[str, Fields]]:
+def read_descriptions(directory: str, pattern: str, required: set[str]) -> list[tuple[str, Fields]]:
     """Paths and contents, the newest last. A damaged file describes nothing."""
     found = []
     for path in sorted(pathlib.Path(directory).glob(pattern)):

@@ -14,6 +14,8 @@ import typing as t
 Fields = t.Mapping[str, t.Any]
 # A master that is not part of the run counts as active for this long after its last confirmation in the database.
 MAX_UNCONFIRMED_SECONDS = 15
+# This many plain servers get the history of the backups, beside the master and the standbys.
+PLAIN_HISTORY_KEEPERS = 3
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,6 +48,15 @@ class BackupSettings:
     own_recipients: t.Sequence[str] = ()
     uses_shares: bool = False
     shares_recipient: str | None = None
+    reused: t.Sequence[str] = ()
+
+    @property
+    def warnings(self) -> list[str]:
+        if self.may_replace_passphrase and self.recipients:
+            return ["sso_backup_new_passphrase has no effect, because the backups have recipients or shares. change_passphrase.yml has none either"]
+        if self.may_replace_passphrase and self.has_passphrase:
+            return [f"sso_backup_new_passphrase has no effect, because {self.passphrase_file} exists. To change the passphrase, run change_passphrase.yml"]
+        return []
 
     @property
     def needs_shares(self) -> bool:
@@ -72,6 +83,8 @@ class MasterPlan:
     needs_snapshot_key_copies: bool = False
     kept_backup: str | None = None
     standbys: list[str] = dataclasses.field(default_factory=list)
+    all_standbys: list[str] = dataclasses.field(default_factory=list)
+    history_keepers: list[str] = dataclasses.field(default_factory=list)
 
 
 def server_to_ask(states: t.Mapping[str, Fields]) -> str:
@@ -113,7 +126,7 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
     is_kept = kept_backup is not None and recorded.get("key_id") == secret["current_key_id"] and bool(backup.recipients or backup.has_passphrase)
     # The file may be on an earlier master. If this master may not read its own, the module master_secret_backup looks at it.
     is_file_in_doubt = environment.get("backup_file") not in {None, "intact"} or not {"missing", "different"}.isdisjoint(run.backup_files)
-    standbys = _available_standbys(run, state)
+    standbys = [name for name in _enrolled_standbys(state) if _is_available(run, name)]
     return dataclasses.replace(
         plan,
         needs_setup=plan.needs_secret,
@@ -121,6 +134,8 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
         needs_snapshot_key_copies=bool(standbys) or (wants_key and key["has_wrong_permissions"]),
         kept_backup=kept_backup,
         standbys=standbys,
+        all_standbys=_enrolled_standbys(state),
+        history_keepers=_history_keepers(run, state),
     )
 
 
@@ -129,16 +144,25 @@ def _is_left_out(run: MasterRun, host: str | None) -> bool:
     return host in run.play_hosts and host not in run.remaining_hosts
 
 
-def _available_standbys(run: MasterRun, state: Fields) -> list[str]:
-    """The standbys that answer, or on which the role server has just run. The others get the key at the next run of site.yml."""
-    names = [each["name"] for each in state["servers"] or () if each["may_become_master"] and each["name"] != state["environment"]["master"]]
-    return [name for name in names if name in run.remaining_hosts and (name not in run.silent or name in run.configured)]
+def _enrolled_standbys(state: Fields) -> list[str]:
+    return [each["name"] for each in state["servers"] or () if each["may_become_master"] and each["name"] != state["environment"]["master"]]
+
+
+def _is_available(run: MasterRun, host: str) -> bool:
+    """Whether the server answers, or the role server has just run on it. The others get their files at the next run of site.yml."""
+    return host in run.remaining_hosts and (host not in run.silent or host in run.configured)
+
+
+def _history_keepers(run: MasterRun, state: Fields) -> list[str]:
+    """The servers that get the history of the backups. It must outlast the master, but hundreds of copies would take minutes."""
+    plain = sorted(each["name"] for each in state["servers"] or () if not each["may_become_master"])[:PLAIN_HISTORY_KEEPERS]
+    return [state["environment"]["master"], *(name for name in [*_enrolled_standbys(state), *plain] if _is_available(run, name))]
 
 
 def _missing_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[str]:
     if run.is_cluster:
         # In check mode on clean hosts, the cluster does not exist yet.
-        if not run.check_mode or run.purpose == "rotate":
+        if not run.check_mode or run.purpose in ("rotate", "passphrase"):
             yield "no server is the master, and the cluster decides which is: see crm_mon --one-shot on a member, and ssoctl status there"
     elif environment["current_key_id"]:
         yield (
@@ -181,6 +205,8 @@ def _secret_errors(run: MasterRun, state: Fields) -> t.Iterator[str]:
         return
     if run.purpose == "rotate":
         yield "the environment has no master secret to rotate; run site.yml, which makes one"
+    elif run.purpose == "passphrase":
+        yield "the environment has no master secret yet, and so no backup; run site.yml, which makes both"
     elif unknown := [each["name"] for each in state["servers"] or () if each["name"] not in run.servers]:
         yield (
             f"no master secret was made, because it would be given to servers that the inventory does not name: {', '.join(unknown)}. If such a"
@@ -191,6 +217,8 @@ def _secret_errors(run: MasterRun, state: Fields) -> t.Iterator[str]:
 def _backup_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> t.Iterator[str]:
     if backup.needs_shares and backup.own_recipients:
         yield "sso_backup_shares and sso_backup_recipients are both set, but each recipient could open a backup alone; unset one"
+    if run.purpose == "passphrase" and backup.recipients:
+        yield "the backups have no passphrase: to change who opens them, edit sso_backup_recipients or sso_backup_shares, and run backup_secret.yml"
     recorded = (state["secret"] or {}).get("backup") or {}
     # A new passphrase does not open the existing backups.
     if recorded.get("protection") == "passphrase" and not (backup.recipients or backup.has_passphrase or backup.may_replace_passphrase):

@@ -16,11 +16,14 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import read_description
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import read_folder_sources
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient, list_backups
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.openers import choose_openers, describe_openers
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 
 Fields = t.Mapping[str, t.Any]
+# The recorded place of each backup that a playbook has made contains this text.
+PLACE_OF_PLAYBOOKS = " on the control node"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -113,15 +116,21 @@ def describe_missing(*, key_ids: t.Sequence[str], backup: Fields, result: Fields
     return f"NOT {missing}: {reason}"
 
 
-def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: Fields, directory: str) -> dict[str, t.Any]:
-    """The `recipients` of a new key for snapshots, and the `sha256` of the restored backup. Empty if the key's protection is not known.
+def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: Fields, directory: str, recorded: Fields | None = None) -> dict[str, t.Any]:
+    """The `recipients` of a new key for snapshots, and the `sha256` of the restored backup. Empty if the key's protection is not known, or
+    may be a retired one. `recorded` is the backup that the database names.
 
     The recipients never come from the description of the backup, because nothing authenticates it.
     """
     wanted = [find_shares_recipient(directory, shares)] if shares else list(recipients)
     if None in wanted or not (wanted or backup["openers"]["kind"] == "passphrase"):
         return {}
-    return {"recipients": wanted, "sha256": hashlib.sha256(pathlib.Path(backup["file"]).read_bytes()).hexdigest()}
+    sha256 = hashlib.sha256(pathlib.Path(backup["file"]).read_bytes()).hexdigest()
+    own = [source.periods[0] for source in read_folder_sources(directory)]
+    is_folder_old = recorded and PLACE_OF_PLAYBOOKS in recorded["place"] and not any(recorded["sha256"] in each.backups for each in own)
+    # The inventory may be older than the folder, and the user may have named an older backup.
+    is_retired = own and (set(wanted) != set(own[-1].recipients) or (not wanted and any(sha256 in each.backups for each in own[:-1])))
+    return {} if is_folder_old or is_retired else {"recipients": wanted, "sha256": sha256}
 
 
 def explain_proof(*, proof: Fields, openers: Fields, backup: str) -> Fields:

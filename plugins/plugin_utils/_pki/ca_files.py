@@ -17,6 +17,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_history import record_change
 
 
 def utc_now() -> datetime.datetime:
@@ -45,6 +46,8 @@ def make_ca(files: ControlNodeFiles, stem: str, environment: str, days: int, *, 
         authority = ca.load_ca(new_certificate, files.read(key))
         files.write_public(crl, ca.update_crl(authority, None, inherited_revocations(files, stem), utc_now()) or b"")
     files.write_public(certificate, new_certificate)
+    if is_replaced:
+        record_change(files, directory, utc_now())
     # Print this at once, because people must read it even if the run is interrupted later.
     message = (
         f"A CA WAS MADE in {directory}. Keep a copy of it and of the whole folder sso_control_dir,"

@@ -60,7 +60,7 @@ def control_node_steps(run: Run) -> list[str]:
     """What else the run must read before it trusts this control node."""
 
     def trusts_a_ca(host: str) -> bool:
-        return bool(run.hostvars[host].get("__sso_found", {}).get("stdout"))
+        return "/ca.pem" in run.hostvars[host].get("__sso_found", {}).get("stdout", "")
 
     lacks_passphrase = run.needed_passphrase_file and not os.path.isfile(run.needed_passphrase_file)
     steps = {

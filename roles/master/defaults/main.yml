@@ -16,6 +16,7 @@ sso_cluster_promotion_timeout: 60
 sso_operator: root
 sso_backup_host_dir: /var/backups/ssod
 sso_backup_new_passphrase: false
+sso_backup_reuse_retired: []
 sso_backup_recipients: []
 sso_backup_shares: {}
 sso_backup_share_files: []

@@ -57,8 +57,16 @@ argument_specs:
         description:
           - Whether the role may make a new passphrase and a new backup if the passphrase file of an existing backup is missing. By default
             the role refuses this.
+          - It never replaces a file that exists. C(change_passphrase.yml) does that.
         type: bool
         default: false
+      sso_backup_reuse_retired:
+        description:
+          - Recipients that may open backups again, although they were retired. The word V(passphrase) allows a retired passphrase.
+          - Set it with C(-e) for one run, so that it does not outlast your decision.
+        type: list
+        elements: str
+        default: []
       sso_backup_recipients:
         description: age recipients (C(age1...)) that can open backups. They replace the passphrase.
         type: list
@@ -110,6 +118,14 @@ argument_specs:
     short_description: Make a new backup of the master secret, on the master and on the control node
     description: Makes no new backup if the last verified one is still in its place. C(backup_secret.yml) runs this entry point on all servers.
     options: *options
+  change_passphrase:
+    short_description: Replace the passphrase of backups and snapshots
+    description: Makes a backup and a snapshot with the new passphrase. C(change_passphrase.yml) runs this entry point on all servers.
+    options:
+      <<: *options
+      sso_new_passphrase_file:
+        description: File on the control node with the new passphrase, in one line. By default the role makes a random one.
+        type: path
   restore:
     short_description: Restore the master secret from a backup on the control node
     description: Gives the server O(sso_restore_host) the keyring of the backup. C(restore_secret.yml) runs this entry point on all servers.

@@ -15,6 +15,9 @@
     may_replace_passphrase: "{{ sso_backup_new_passphrase | bool }}"
     recipients: "{{ sso_backup_recipients | holdfast.sso.as_list }}"
     shares: "{{ _sso_backup_shares }}"
+    reused: "{{ sso_backup_reuse_retired | holdfast.sso.as_list }}"
+    backup_on_host: "{{ _sso_backup_on_host }}"
+    control_node: "{{ __sso_control_node | default({}) }}"
     caller: "{{ hostvars[_sso_asked_server].sso_operator | default(sso_operator) }}"
   vars:
     _sso_server_states: "{{ _sso_infos | dict2items }}"

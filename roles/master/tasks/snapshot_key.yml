@@ -16,3 +16,4 @@
   delegate_to: "{{ item }}"
   loop: "{{ _sso_snapshot_key_takers if (__sso_snapshot_key | default({})).backup | default(none) is truthy else [] }}"
   run_once: true
+  register: __sso_snapshot_key_copies

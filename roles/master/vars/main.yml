@@ -2,6 +2,7 @@
 _sso_ssoctl: /opt/ssod/current/bin/ssoctl
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
 _sso_backup_passphrase_file: "{{ sso_backup_passphrase_file | holdfast.sso.full_path }}"
+_sso_ca_key_file: "{{ sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path }}/ca.key"
 # The name of the environment as a part of a file's name. It may be CUSTOMER/PLACE.
 _sso_environment_in_file: "{{ sso_environment | string | replace('/', '-') }}"
 _sso_backup_on_host: "{{ sso_backup_host_dir }}/{{ _sso_environment_in_file }}.age"
@@ -36,6 +37,11 @@ _sso_predicted_snapshots: >-
 _sso_current_master: "{{ __sso_master_plan.master }}"
 _sso_kept_backup: "{{ __sso_master_plan.kept_backup }}"
 _sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
+_sso_history: "{{ __sso_master_plan.history }}"
+_sso_history_takers: "{{ __sso_master_plan.history_takers }}"
+_sso_history_with_new_backups: >-
+  {{ '_master.backup_history.add_new_backups' | holdfast.sso._decide(
+       content=__sso_master_plan.history, directory=_sso_backup_dir, is_new_period=__sso_master_plan.is_new_period) }}
 _sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
 

@@ -62,7 +62,7 @@ argument_specs:
       sso_certificate_refused_keys:
         description:
           - SHA-256 hashes of public keys that are revoked or belong to other servers. A host with such a key gets a new one.
-          - C(add_server.yml) sets it.
+          - C(add_server.yml) sets it. With the word V(all), every host gets a new key in each run, so set that only with C(-e).
         type: list
         elements: str
         default: []

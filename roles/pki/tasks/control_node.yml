@@ -1,15 +1,15 @@
 ---
-# Run this on all hosts of the environment before anything is changed. It checks whether this control node has the files of the hosts'
-# environment, and can keep new ones. Then it locks out other runs.
+# Run this on all hosts of the environment before anything is changed. It checks whether this control node has the newest files of the
+# hosts' environment, and can keep new ones. Then it locks out other runs.
 - name: Refuse variables that YAML has changed, and names of hosts that cannot be in a certificate
   holdfast.sso.role_variables:
     hosts: "{{ ansible_play_hosts_all }}"
     other_errors: "{{ ansible_play_hosts_all | holdfast.sso.certificate_name_errors }}"
   run_once: true
 
-- name: Check which CA this host trusts
+- name: Check which CA this host trusts, and what opens the backups
   holdfast.sso.tls_files:
-    paths: "{{ _sso_trusted_ca_files }}"
+    paths: "{{ _sso_files_to_compare }}"
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
   timeout: 60  # a busy control node is slow to ask many hosts
@@ -41,14 +41,18 @@
   loop_control:
     loop_var: _sso_question
 
-- name: Refuse to continue without the environment's files
+- name: Refuse to continue without the environment's newest files
   holdfast.sso.control_node:
+    playbook: "{{ _sso_playbook | default(omit) }}"
+    earlier: "{{ __sso_control_node | default({}) }}"
     environment: "{{ sso_environment }}"
     control_dir: "{{ _sso_control_dir }}"
     pki_dir: "{{ _sso_pki_dir }}"
     default_pki_dir: "{{ _sso_default_pki_dir }}"
     authorities: "{{ _sso_ca_trusted }}"
+    issuer: "{{ _sso_ca_issuer }}"
     hosts: "{{ ansible_play_hosts_all }}"
+    removed_host: "{{ sso_removed_server | default(omit) }}"
     left_out: "{{ __sso_left_out.results | default([]) }}"
     watching: "{{ groups['sso_monitoring'] | default([]) | difference(groups['sso_servers'] | default([]) + groups['sso_database'] | default([])) }}"
     first: "{{ groups['sso_database'] | default([]) or groups['sso_master'] | default([]) or groups['sso_servers'][:1] }}"
@@ -58,7 +62,11 @@
       {{ 'passphrase' in (ansible_play_hosts_all | map('extract', hostvars, ['__sso_backed_up', 'secret', 'backup', 'protection']) | select('defined')) }}
     is_new: "{{ sso_environment_is_new }}"
     uses_ca: "{{ sso_certificate_source == 'environment_ca' }}"
-    backup_dir: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
+    backup_dir: "{{ _sso_backup_directory }}"
+    may_replace_passphrase: "{{ sso_backup_new_passphrase | default(false) | bool }}"
+    recipients: "{{ sso_backup_recipients | default([]) | holdfast.sso.as_list }}"
+    shares: "{{ sso_backup_shares | default({}) | holdfast.sso.as_dict }}"
+    reused: "{{ sso_backup_reuse_retired | default([]) | holdfast.sso.as_list }}"
     makes_backup: "{{ sso_makes_backup | default(true) | bool }}"
     always_writes: "{{ _sso_always_writes | default([]) }}"
   run_once: true

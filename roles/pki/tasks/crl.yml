@@ -11,4 +11,4 @@
   loop_control:
     label: "{{ item }}.crl"
   run_once: true
-  when: sso_certificate_source == 'environment_ca'
+  when: sso_certificate_source == 'environment_ca' and _sso_kept_ca is falsy

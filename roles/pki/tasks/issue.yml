@@ -24,5 +24,6 @@
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"
     found_in: "{{ sso_certificate_directory }}"
-    trusted: "{{ _sso_ca_content }}"
+    trusted: "{{ _sso_kept_ca.trusted if _sso_kept_ca else _sso_ca_content }}"
+    is_folder_old: "{{ _sso_kept_ca is truthy }}"
   register: __sso_signed

@@ -13,7 +13,9 @@
   ansible.builtin.file:
     path: "{{ _sso_certificate_key }}"
     state: absent
-  when: (__sso_old_key.public_key_fingerprints | default({})).sha256 | default('') | replace(':', '') in sso_certificate_refused_keys | holdfast.sso.as_list
+  vars:
+    _sso_old_key: "{{ (__sso_old_key.public_key_fingerprints | default({})).sha256 | default('') | replace(':', '') }}"
+  when: sso_certificate_refused_keys | holdfast.sso.as_list | intersect([_sso_old_key, 'all']) is truthy
 
 - name: Make this host's key and certificate
   ansible.builtin.import_tasks: certificate.yml

@@ -3,6 +3,12 @@
 - name: Move the replacement of the CA to its next step
   run_once: true
   block:
+    # This is first. Otherwise, a folder that has begun to undo the replacement would seem older than the hosts.
+    - name: Record the time of the step
+      holdfast.sso.ca:
+        act: record
+        pki_dir: "{{ _sso_pki_dir }}"
+
     - name: Record the step
       holdfast.sso._on_control_node:
         module: ansible.builtin.copy

@@ -29,9 +29,12 @@ _sso_ca_days_left: "{{ ((_sso_ca_info.ca.not_after | ansible.builtin.to_datetime
 
 # PostgreSQL needs the lists of revoked certificates of all trusted CAs in one file. Until a server is removed, there is no list.
 _sso_crl: "{{ _sso_pki_dir }}/ca.crl"
-_sso_crl_content: >-
+_sso_crl_of_folder: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
+_sso_crl_content: "{{ _sso_kept_ca.crls[inventory_hostname] | default('') if _sso_kept_ca else _sso_crl_of_folder }}"
+# What the hosts keep during an incident, if they have a newer CA than this control node. Otherwise empty.
+_sso_kept_ca: "{{ __sso_control_node.kept_ca | default({}) }}"
 # The service that gets the certificate.
 _sso_certificate_service: >-
   {{ {'/etc/ssod/tls': 'ssod', '/etc/ssoctl/tls': 'client'}[sso_certificate_directory] | default('postgresql' if sso_certificate_takes_crl | bool else '') }}
@@ -69,13 +72,18 @@ _sso_renewal_files:
 # The groups whose hosts have certificates of the environment's CA.
 _sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener, sso_clients]
 
-# The files with the CAs that the host _sso_trusting_host trusts. They depend on its groups.
+# The files of the host _sso_trusting_host that say to which environment it belongs, and how new its keys are. They depend on its groups.
 _sso_trusting_host: "{{ inventory_hostname }}"
-_sso_trusted_ca_files: >-
-  {{ (['/etc/ssod/tls/ca.pem'] if _sso_trusting_host in groups['sso_servers'] | default([]) else [])
-     + (['/etc/postgresql/tls/ca.pem'] if _sso_trusting_host in groups['sso_database'] | default([]) else [])
-     + ([hostvars[_sso_trusting_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls/ca.pem']
+_sso_tls_directories: >-
+  {{ (['/etc/ssod/tls'] if _sso_trusting_host in groups['sso_servers'] | default([]) else [])
+     + (['/etc/postgresql/tls'] if _sso_trusting_host in groups['sso_database'] | default([]) else [])
+     + ([hostvars[_sso_trusting_host].sso_monitoring_directory | default('/etc/prometheus/holdfast') ~ '/tls']
         if _sso_trusting_host in groups['sso_monitoring'] | default([]) else []) }}
+_sso_files_to_compare: >-
+  {{ _sso_tls_directories | product(['ca.pem', 'server.pem', 'ca-history.json', 'revoked.crl']) | map('join', '/') | list
+     + '_master.backup_history.host_paths' | holdfast.sso._decide(
+         backup_file=sso_backup_host_dir | default('/var/backups/ssod') ~ '/' ~ sso_environment | string | replace('/', '-') ~ '.age') }}
+_sso_backup_directory: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
 # The file with the passphrase of backups. Empty if backups need none.
 _sso_passphrase_file: >-
   {{ '' if sso_backup_recipients | default([]) | holdfast.sso.as_list or sso_backup_shares | default({}) | holdfast.sso.as_dict

@@ -2,7 +2,7 @@
 - name: Make a passphrase for backups, if there is none
   holdfast.sso.passphrase:
     path: "{{ _sso_backup_passphrase_file }}"
-    encrypted_like: "{{ sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path }}/ca.key"
+    encrypted_like: "{{ _sso_ca_key_file }}"
   run_once: true
   when: not _sso_backup_recipients
 
@@ -75,6 +75,13 @@
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
   register: __sso_fetched
+
+- name: Record the backup in the history of the backups
+  ansible.builtin.import_tasks: history.yml
+  vars:
+    _sso_history: "{{ _sso_history_with_new_backups }}"
+    _sso_history_takers: "{{ __sso_master_plan.history_keepers if _sso_history != __sso_master_plan.history else __sso_master_plan.history_takers }}"
+  when: __sso_master_plan.history != ''  # in check mode, a new environment has none
 
 - name: Check the copies of the backup and of the key for snapshots
   ansible.builtin.include_tasks: backup/copies.yml

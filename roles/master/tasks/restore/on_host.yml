@@ -43,6 +43,14 @@
       failed_when: false  # as above
       when: not _sso_only_checks_backup
 
+    - name: Check whether there is a newer backup than this control node knows
+      holdfast.sso.master_secret_info:
+        caller: "{{ _sso_restore_operator }}"
+      become: true
+      register: __sso_recorded
+      failed_when: false  # ssod warns of an old key too
+      when: _sso_makes_snapshot_key
+
     # Without the key, only snapshots fail. The report of the promotion says so.
     - name: Make a key for snapshots
       holdfast.sso.snapshot_key:
@@ -52,7 +60,8 @@
       vars:
         _sso_key_source: >-
           {{ '_master.restore.snapshot_key_source' | holdfast.sso._decide(
-               backup=_sso_chosen_backup, recipients=sso_backup_recipients | holdfast.sso.as_list, shares=_sso_backup_shares, directory=_sso_backup_dir) }}
+               backup=_sso_chosen_backup, recipients=sso_backup_recipients | holdfast.sso.as_list, shares=_sso_backup_shares, directory=_sso_backup_dir,
+               recorded=__sso_recorded.secret.backup | default(none)) }}
       become: true
       ignore_errors: true  # noqa: ignore-errors
       when: _sso_makes_snapshot_key and __sso_restored.restored is defined and _sso_key_source is truthy

@@ -2,12 +2,12 @@
 # With --limit, all hosts of this run may be new, although the environment exists.
 - name: Check which CA the environment has on other hosts
   holdfast.sso.tls_files:
-    paths: "{{ _sso_trusted_ca_files }}"
+    paths: "{{ _sso_files_to_compare }}"
   vars:
     _sso_trusting_host: "{{ item }}"
   loop: "{{ _sso_other_hosts }}"
   loop_control:
-    break_when: __sso_left_out.stdout | default('') != ''
+    break_when: "'/ca.pem' in __sso_left_out.stdout | default('')"
   delegate_to: "{{ item }}"
   run_once: true
   ignore_unreachable: true

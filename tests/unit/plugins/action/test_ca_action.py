@@ -55,7 +55,7 @@ def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes:
     action = ActionModule.__new__(ActionModule)
     action._task = types.SimpleNamespace(check_mode=check)
     options = {"request": signing_request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": host_files}
-    options |= {"optional_names": [], "names_in_use": []}
+    options |= {"optional_names": [], "names_in_use": [], "is_folder_old": False, "pki_dir": str(pki)}
     options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n", "for_ssod": False, "for_client": False} | changes
     return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 

@@ -56,4 +56,4 @@ def test_a_conflict_in_the_list_of_revoked_certificates_is_refused(stem: str) ->
 def test_a_conflict_in_the_certificate_of_the_ca_names_the_file(stem: str) -> None:
     write_merge_conflict(pathlib.Path(f"{stem}.pem"))
     with pytest.raises(ControlNodeFileError, match=r"ca\.pem is damaged"):
-        control_node._read_ca_fingerprints(ControlNodeFiles(NoVault()), f"{stem}.pem")
+        control_node.read_ca_fingerprints(ControlNodeFiles(NoVault()), f"{stem}.pem")

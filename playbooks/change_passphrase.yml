@@ -1,0 +1,25 @@
+---
+# ansible-playbook holdfast.sso.change_passphrase -i INVENTORY [-e sso_new_passphrase_file=FILE]
+# Replaces the passphrase of the backups and snapshots by a random one, or by the one in FILE. The old one stays in a file with the date in
+# its name. After an interruption, run it again.
+- name: Refuse a control node without the environment's files
+  ansible.builtin.import_playbook: control_node.yml
+  vars:
+    _sso_playbook: change_passphrase
+    _sso_always_writes: [backup]
+
+- name: Change the passphrase
+  hosts: sso_servers
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars:
+    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  tasks:
+    - name: Change the passphrase
+      ansible.builtin.include_role:
+        name: holdfast.sso.master
+        tasks_from: change_passphrase
+
+- name: Name the files that this run has changed
+  ansible.builtin.import_playbook: guard/changed_files.yml

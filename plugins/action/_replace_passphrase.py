@@ -1,0 +1,71 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Replaces the passphrase of backups on the control node. It keeps the old file first, so that an interruption loses no passphrase."""
+
+from __future__ import annotations
+
+import datetime
+import os
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.action.passphrase import generate_passphrase
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
+from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, single_line
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import parse_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import name_for_old_passphrase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import passes_check
+
+MIN_LENGTH = 12  # ssod makes no backup with a shorter one
+
+
+def read_own_passphrase(files: ControlNodeFiles, path: str) -> str:
+    try:
+        passphrase = single_line(decode_file(files.read(path)))
+    except NotText as error:
+        raise ControlNodeFileError(f"{path} has no usable passphrase: {error}") from None
+    hide_in_output([passphrase])
+    if len(passphrase) < MIN_LENGTH:
+        raise ControlNodeFileError(f"the passphrase in {path} is too short: use at least {MIN_LENGTH} characters")
+    return passphrase
+
+
+def is_retired(passphrase: str, history: str) -> bool:
+    source = parse_history(history.encode())
+    newest_first = reversed(source.periods if source else [])
+    return bool(next((age for age, period in enumerate(newest_first) if passes_check(passphrase, period.check)), 0))
+
+
+class ActionModule(ControlNodeAction):
+    PATH_OPTIONS = ("path", "source", "encrypted_like")
+    SPEC = {
+        "path": {"type": "path", "required": True},
+        "source": {"type": "path"},
+        "encrypted_like": {"type": "path", "required": True},
+        "history": {"type": "str", "default": ""},
+        "may_be_retired": {"type": "bool", "default": False},
+    }
+
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        path, source = options["path"], options["source"]
+        old = files.read(path) if os.path.exists(path) else None
+        passphrase = read_own_passphrase(files, source) if source else generate_passphrase()
+        if source and not options["may_be_retired"] and is_retired(passphrase, options["history"]):
+            raise ControlNodeFileError(f"{source} has a retired passphrase: choose a new one, or add -e sso_backup_reuse_retired=passphrase")
+        if old is not None and (old == f"{passphrase}\n".encode() or (source and old == files.read(source))):
+            return {}
+        like = path if old is not None and files.is_encrypted(path) else options["encrypted_like"]
+        require_lasting(LastingFile("the passphrase of the backups", path, is_secret=True), files.has_password)
+        files.require_encryptable(path, like)
+        if self._task.check_mode:
+            return {"changed": True}
+        if old is not None:
+            files.write_secret(name_for_old_passphrase(path, datetime.datetime.now(datetime.UTC)), old, like)
+        files.write_secret(os.path.realpath(path), f"{passphrase}\n".encode(), like)
+        # People must read this even if the run ends before its report.
+        return {"changed": True, "msg": f"THE PASSPHRASE IN {path} WAS REPLACED. If this run stops, run it again", "_ansible_verbose_always": True}

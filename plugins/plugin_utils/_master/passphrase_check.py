@@ -1,0 +1,59 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Tests whether a passphrase opens a backup, with only the beginning of the backup's file.
+
+That beginning, the *check*, is the scrypt stanza of https://age-encryption.org/v1. Guessing a passphrase with it is exactly as hard as with
+the backup itself. It has no part of the keyring.
+"""
+
+from __future__ import annotations
+
+import base64
+import functools
+import re
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, legacy_passphrases, single_line
+
+try:
+    from cryptography.exceptions import InvalidTag
+    from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
+    from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
+except ImportError:  # ControlNodeAction reports the missing package
+    Scrypt = None  # type: ignore[assignment,misc]
+
+# age refuses a work factor above 22, which needs 4 GiB of memory.
+_STANZA = re.compile(r"-> scrypt (?P<salt>[A-Za-z0-9+/]{22}) (?P<work_factor>[1-9]|1[0-9]|2[0-2])\n(?P<body>[A-Za-z0-9+/]{43})\n")
+_FIRST_LINE = "age-encryption.org/v1\n"
+
+
+def extract_check(backup: bytes) -> str:
+    """Empty if the backup has no passphrase, or is damaged."""
+    match = _STANZA.match(backup[:200].decode("latin-1").removeprefix(_FIRST_LINE))
+    return match[0] if match else ""
+
+
+def passes_check(passphrase: str, check: str) -> bool:
+    match = _STANZA.fullmatch(check)
+    if match is None:
+        return False
+    salt, body = (base64.b64decode(match[name] + "==") for name in ("salt", "body"))
+    key = Scrypt(b"age-encryption.org/v1/scrypt" + salt, length=32, n=2 ** int(match["work_factor"]), r=8, p=1).derive(passphrase.encode())
+    try:
+        ChaCha20Poly1305(key).decrypt(bytes(12), body, None)
+    except InvalidTag:
+        return False
+    return True
+
+
+def make_tester(content: bytes) -> t.Callable[[str], bool] | None:
+    """A function that says whether the passphrase in this file passes a check. None if the file has no passphrase."""
+    try:
+        passphrases = [single_line(decode_file(content)), *legacy_passphrases(content)]
+    except NotText:
+        return None
+    return functools.cache(lambda check: any(passes_check(each, check) for each in passphrases))

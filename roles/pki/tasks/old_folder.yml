@@ -1,0 +1,37 @@
+---
+# For status.yml. It asks only the hosts in _sso_asked_hosts, and never fails: the status matters most when something is broken.
+- name: Compare the control node's folder with the hosts
+  run_once: true
+  block:
+    - name: Read the CA and the history of the backups on a few hosts
+      holdfast.sso.tls_files:
+        paths: "{{ _sso_files_to_compare }}"
+      vars:
+        _sso_trusting_host: "{{ item }}"
+      loop: "{{ _sso_asked_hosts }}"
+      delegate_to: "{{ item }}"
+      ignore_unreachable: true
+      ignore_errors: true  # otherwise a dead host would end the play
+      timeout: 30
+      register: __sso_sampled
+      failed_when: false
+
+    - name: Check whether the control node's folder is old
+      holdfast.sso.control_node:
+        playbook: status
+        environment: "{{ sso_environment }}"
+        control_dir: "{{ _sso_control_dir }}"
+        pki_dir: "{{ _sso_pki_dir }}"
+        authorities: "{{ _sso_ca_trusted }}"
+        issuer: "{{ _sso_ca_issuer }}"
+        uses_ca: "{{ sso_certificate_source == 'environment_ca' }}"
+        hosts: []
+        left_out: "{{ __sso_sampled.results }}"
+        backup_dir: "{{ _sso_backup_directory }}"
+        passphrase_file: "{{ _sso_passphrase_file or omit }}"
+        recipients: "{{ sso_backup_recipients | default([]) | holdfast.sso.as_list }}"
+        shares: "{{ sso_backup_shares | default({}) | holdfast.sso.as_dict }}"
+        reused: "{{ sso_backup_reuse_retired | default([]) | holdfast.sso.as_list }}"
+      ignore_errors: true  # for example, if a file of the folder is damaged
+      register: __sso_folder
+      failed_when: false
