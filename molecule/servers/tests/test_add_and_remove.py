@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from support.administrators import copy_folder
 from support.environment import Environment
 from support.report import Report
 
@@ -57,11 +59,12 @@ def test_removal_of_the_master_is_refused(env: Environment) -> None:
 
 def test_removal_wipes_the_host_and_rotates_the_secret(env: Environment, report: Report) -> None:
     env.ssh("s2", f"rm -rf {STOLEN_CERTIFICATE_DIR} && cp -a /etc/ssod/tls {STOLEN_CERTIFICATE_DIR}")
-    held = env.server("m1")["key_id"]
-    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=yes")
+    env.api("m1", "POST", "/v1/secret/rotation/prepare", {})
+    held = env.server("m1")["held_key_ids"]
+    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=yes", "-e", "sso_rotate_max_age=365")
     report.seconds("remove_and_rotate", removal.seconds)
     (current,) = {env.server(host)["key_id"] for host in env.servers}
-    assert current != held
+    assert current not in held
     assert "stopped and wiped" in removal.output
     host = env.host("s2")
     assert [path for path in ("/var/lib/ssod", "/etc/ssod", "/etc/ssoctl/tls", "/etc/systemd/system/ssod.service") if host.file(path).exists] == []
@@ -82,6 +85,16 @@ def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environme
     done = env.host("s2").run(f"/opt/ssod/current/bin/python -c {shlex.quote(f'import psycopg; psycopg.connect({url!r})')}")
     assert done.failed
     assert "revoked" in done.stderr
+
+
+def test_folder_without_the_revocation_is_refused_but_may_remove_a_server(env: Environment, tmp_path: Path) -> None:
+    old, revoked = copy_folder(env, tmp_path / "old"), env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial")
+    (tmp_path / "old/pki/ca.crl").unlink()
+    assert "has entries that this folder's ca.crl lacks" in env.run_failing_playbook("renew_certificates", "--limit", "m1", *old).text
+    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no", *old)
+    assert f"{tmp_path}/old/pki/ca.crl" in removal.text.partition("This run has changed these files")[2]
+    assert env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial") == revoked
+    shutil.copy(tmp_path / "old/pki/ca.crl", env.state / "control/pki")
 
 
 def test_removing_it_again_changes_nothing(env: Environment) -> None:

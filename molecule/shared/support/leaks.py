@@ -45,14 +45,18 @@ def passphrase_backups(environment: Environment) -> list[Path]:
 
 
 def _secrets_in_backups(environment: Environment) -> dict[str, bytes]:
-    """The backup's passphrase, and every key in the backups on the control node that the passphrase opens."""
+    """The present and earlier passphrases, and every key in the backups on the control node that have a passphrase."""
     directory = environment.state / "control" / "backup"
-    passphrase = directory / "passphrase"
-    matches = {"the backup's passphrase": passphrase.read_text(encoding="utf-8").strip().encode()}
+    passphrases = [*sorted(directory.glob("passphrase.until-*")), directory / "passphrase"]
+    matches = {f"the backup's {path.name}": path.read_text(encoding="utf-8").strip().encode() for path in passphrases}
     backups = passphrase_backups(environment)
     assert backups, f"there is no backup below {directory}"
     for backup in backups:
-        done = subprocess.run([sys.executable, "-c", OPEN_BACKUP, str(backup), str(passphrase)], check=True, stdout=subprocess.PIPE)
+        attempts = ((path, subprocess.run([sys.executable, "-c", OPEN_BACKUP, backup, path], capture_output=True, check=False)) for path in passphrases)
+        path, done = next(((path, done) for path, done in attempts if done.returncode == 0), (None, None))
+        assert path and done, f"no passphrase opens {backup}"
+        first = passphrases.index(path)
+        passphrases = passphrases[first:] + passphrases[:first]  # the next backup probably has this passphrase, or the one after it
         for key in json.loads(done.stdout)["keys"]:
             matches[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
     return matches
