@@ -59,7 +59,7 @@ REFUSED_STEPS = {
     "rotate": "the master secret was NOT rotated",
     "passphrase": "the passphrase was not changed",
 }
-NO_HISTORY = {"history": "", "history_takers": [], "is_new_period": False, "notes": []}
+NO_HISTORY = {"history": "", "history_takers": [], "is_new_period": False, "lacks_newest_backup": False, "notes": []}
 
 
 class ActionModule(ShellAction):
@@ -130,5 +130,6 @@ class ActionModule(ShellAction):
             "history": text,
             "history_takers": [name for name in plan.history_keepers if name not in holders],
             "is_new_period": is_new_period,
+            "lacks_newest_backup": bool(history) and not folder.has_backup_of(history[-1]),
             "needs_backup": plan.needs_backup or is_new_period,
         }

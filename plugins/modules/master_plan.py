@@ -188,6 +188,11 @@ is_new_period:
   returned: success
   type: bool
   version_added: 0.5.0
+lacks_newest_backup:
+  description: Whether the control node has no backup with the present passphrase or recipients of the hosts.
+  returned: success
+  type: bool
+  version_added: 0.5.0
 notes:
   description: Why an incident must make no backup from this folder. Empty if it may.
   returned: success

@@ -90,7 +90,7 @@ def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environme
 def test_folder_without_the_revocation_is_refused_but_may_remove_a_server(env: Environment, tmp_path: Path) -> None:
     old, revoked = copy_folder(env, tmp_path / "old"), env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial")
     (tmp_path / "old/pki/ca.crl").unlink()
-    assert "has entries that this folder's ca.crl lacks" in env.run_failing_playbook("renew_certificates", "--limit", "m1", *old).text
+    assert "has entries that ca.crl in this folder lacks" in env.run_failing_playbook("renew_certificates", "--limit", "m1", *old).text
     removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no", *old)
     assert f"{tmp_path}/old/pki/ca.crl" in removal.text.partition("This run has changed these files")[2]
     assert env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial") == revoked

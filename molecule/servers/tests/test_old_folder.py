@@ -127,7 +127,7 @@ def test_copy_does_not_go_back_to_the_old_ca(env: Environment, copy: Path, tmp_p
     assert "m1, m2, s1: a CA from" in refusal(env, "renew_certificates", *only_ca_is_old)
     before_undo = copy_folder(env, tmp_path / "folder")
     env.run_playbook("undo_rotate_ca")
-    assert "a step of the CA's replacement from" in refusal(env, "renew_certificates", *before_undo)
+    assert "a step of the replacement of the CA from" in refusal(env, "renew_certificates", *before_undo)
     report = env.run_playbook("rotate_ca", "-e", "sso_ca_rotate=now", "-e", "sso_ca_drop=true").text
     assert f"{env.state}/control/pki/ca.key" in report.partition("This run has changed these files")[2]
     assert "m1, m2, s1: a CA from" in refusal(env, "site", *only_ca_is_old)

@@ -28,12 +28,12 @@ PASSPHRASE = "passphrase"  # noqa: S105  a word, and no passphrase
 GUIDE = "docs/operations/control-node.md#an-old-folder"
 NEXT_STEPS: dict[Relation, str] = {
     "behind": f"next: get the newer folder and inventory, with `git pull` or from the colleague who made the change ({GUIDE})",
-    "forked": f"next: move this folder aside, because it or the inventory has a change of its own. Then get the colleague's newer folder ({GUIDE})",
+    "forked": f"next: move this folder aside, because it or the inventory has a change of its own. Then get the newer folder ({GUIDE})",
     "retired": "next: update the inventory and the passphrase file. To use a retired key again on purpose, name it in sso_backup_reuse_retired",
 }
 IN_AN_INCIDENT: dict[Part, str] = {
     "backup": "This run makes no backup, no key for snapshots and no new master secret. Get the newer files, and run site.yml",
-    "ca": "This run leaves the certificates of the hosts and PostgreSQL's list of revoked ones as they are. Get the newer folder, and run it again",
+    "ca": "This run leaves the certificates of the hosts, and the list of revoked ones, as they are. Get the newer folder, and run it again",
     "crl": "This run adds them to ca.crl",
 }
 
@@ -170,7 +170,7 @@ def _compare_ca(folder: FolderCa, hosts: t.Sequence[HostCa]) -> Difference | Non
     relation: Relation = "behind" if folder.state.trusted <= known_to_hosts else "forked"
     when = max(time for host in newer for time in (host.state.changed_at, *host.made_at.values()))
     lacks_ca = any(host.made_at.keys() - folder.known for host in newer)
-    what = "a CA" if lacks_ca else "a step of the CA's replacement"
+    what = "a CA" if lacks_ca else "a step of the replacement of the CA"
     return Difference("ca", relation, f"{_names(newer)}: {what} from {_readable(when)} is in use there, and this folder lacks it")
 
 
@@ -195,7 +195,7 @@ def _compare_crl(folder: FolderCa, hosts: t.Sequence[HostCa]) -> Difference | No
         return None
     revoked = frozenset().union(*(host.revoked or () for host in hosts))
     when = _readable(max(host.revoked_at for host in newer))
-    sentence = f"{_names(newer)}: the list of revoked certificates from {when} has entries that this folder's ca.crl lacks"
+    sentence = f"{_names(newer)}: the list of revoked certificates from {when} has entries that ca.crl in this folder lacks"
     return Difference("crl", "forked" if folder.revoked - revoked else "behind", sentence)
 
 

@@ -11,6 +11,11 @@
   vars:
     _sso_purpose: passphrase
 
+# The folder has the hosts' passphrase, but not their backup, for example after an interrupted run. With a new passphrase, it would seem old.
+- name: Get the backup that the present passphrase opens
+  ansible.builtin.include_tasks: backup/make.yml
+  when: __sso_master_plan.lacks_newest_backup
+
 # From here on, the folder is ahead of the hosts. If this run stops, the next site.yml or backup_secret.yml brings them forward too.
 - name: Keep the old passphrase, and write the new one
   holdfast.sso._replace_passphrase:
