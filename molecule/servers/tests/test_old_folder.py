@@ -133,14 +133,15 @@ def test_copy_does_not_go_back_to_the_old_ca(env: Environment, copy: Path, tmp_p
     assert "m1, m2, s1: a CA from" in refusal(env, "site", *only_ca_is_old)
 
 
-def test_restore_from_the_copy_undoes_nothing(env: Environment, copy: Path, passphrase: Path) -> None:
+def test_restore_from_the_copy_undoes_nothing(env: Environment, copy: Path, passphrase: Path, tmp_path: Path) -> None:
     """The snapshot needs the present passphrase, which is in the safe. So only the CA is old."""
     create_application(env, "m1")
     store(env, "m1", "before-restore", "kept")
     wait_until_saved(env, "m1")
     certificates = {host: env.ssh(host, "cat /etc/ssod/tls/*.pem /etc/postgresql/tls/*.pem", check=False) for host in env.servers}
     drop_tables(env, "m1")
-    run = env.run_playbook("restore_database", *folder_options(copy), "-e", f"sso_backup_passphrase_file={passphrase}")
+    folder = shutil.copytree(copy, tmp_path / "folder")  # the restore adds a backup to it
+    run = env.run_playbook("restore_database", *folder_options(folder), "-e", f"sso_backup_passphrase_file={passphrase}")
     assert "This run leaves the certificates of the hosts" in run.text.rpartition("PLAY [")[2]
     assert {host: env.ssh(host, "cat /etc/ssod/tls/*.pem /etc/postgresql/tls/*.pem", check=False) for host in env.servers} == certificates
     assert (read(env, "s1", "before-restore"), opens_new_snapshot(env, passphrase)) == ("kept", True)
@@ -148,9 +149,6 @@ def test_restore_from_the_copy_undoes_nothing(env: Environment, copy: Path, pass
 
 
 def test_promotion_from_the_copy_works(env: Environment, copy: Path, passphrase: Path) -> None:
-    for backup in set(copy.glob("backup/*.age*")):
-        if backup.stat().st_mtime > (copy / "backup/passphrase").stat().st_ctime:
-            backup.unlink()  # the restore has fetched it
     env.run_playbook("promote_master", *folder_options(copy), "-e", "sso_new_master=m2")
     env.wait_until_healthy()
     assert (env.master(), opens_new_snapshot(env, passphrase)) == ("m2", True)
@@ -168,7 +166,8 @@ def test_two_clones_take_turns_if_each_pulls_first(env: Environment, tmp_path: P
         assert code == 0, output
 
     copy_folder(env, ann)
-    shell(ann, f"ansible-vault encrypt {' '.join(vault)} pki/*.key backup/passphrase*; git init -q; git add -A; git commit -qm first; git clone -q . {bob}")
+    shell(ann, f"ansible-vault encrypt {' '.join(vault)} pki/*.key backup/passphrase*; echo .lock >.gitignore")
+    shell(ann, f"git init -q; git add -A; git commit -qm first; git clone -q . {bob}")
     turns = ["change_passphrase", "rotate_secret", "rotate_ca -e sso_ca_rotate=now", "rotate_ca -e sso_ca_drop=true", "site"]
     for turn, (clone, other) in zip(turns, [(ann, bob), (bob, ann)] * 3, strict=False):
         shell(clone, f"git pull -q --ff-only {other}")
