@@ -70,7 +70,7 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     for name in ("server.pem", "server.key"):
         (kept / name).write_bytes(env.ssh_bytes("m2", f"cat /etc/ssod/tls/{name}"))
     assert [read_as(env, kept, program) for program in PROGRAMS] == [{"before"}] * 2
-    assert "answered" in get(env, "/v1/peer/status", kept / "server.pem", kept / "server.key")
+    assert "answered" in get(env, "/v1/peer/keyring", kept / "server.pem", kept / "server.key")
     old_key_id, old_password = env.server("m1")["key_id"], shutil.copy(vault_password, tmp_path / "old-password")
     (new_password := tmp_path / "new-password").write_text("the password that the leaver does not know", encoding="utf-8")
 

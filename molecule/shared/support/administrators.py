@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import subprocess
 import sys
@@ -9,7 +10,6 @@ from pathlib import Path
 
 from .environment import Environment
 from .leaks import OPEN_BACKUP
-from .snapshots import wait_until_saved
 
 
 def copy_folder(env: Environment, to: Path) -> list[str]:
@@ -33,8 +33,7 @@ def opens_backup(passphrase: Path, backup: Path) -> bool:
 def opens_new_snapshot(env: Environment, passphrase: Path) -> bool:
     """Whether the passphrase opens a snapshot that the master makes now."""
     master = env.master()
-    env.ssh(master, "ssoctl snapshot create", check=False)  # it fails while a standby is off
-    name = wait_until_saved(env, master, f"server {master}")[f"server {master}"]["snapshot"]
+    name = json.loads(env.ssh(master, "ssoctl snapshot create --json", check=False))["snapshot"]  # it fails while a standby is off
     unpack = f"""cd "$(mktemp -d -p /run)"; trap 'rm -r "$PWD"' EXIT; umask 077; cat >passphrase
         ssoctl snapshot unpack /var/lib/ssod/snapshots/{name} --output unpacked --passphrase-file passphrase 2>&1 && echo OPENED"""
     output = env.ssh(master, unpack, stdin=passphrase.read_bytes(), check=False)
