@@ -16,6 +16,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.inspection import inspect_control_node
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS
@@ -24,14 +25,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import PROTECTION_SPEC, read_backup_settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca, utc_now
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_history import read_ca_fingerprints, read_known_cas
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
-
-try:
-    from cryptography import x509
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
 
 # How the note begins that stands in place of a CA's certificate. The path of the CA follows.
 CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
@@ -136,31 +131,12 @@ class ActionModule(ControlNodeAction):
     ) -> ownership.HostOwnershipVerdict:
         # A host whose history has one of our CAs is ours, even if a colleague has replaced the CA since.
         newer = [digest for host in compared.hosts for digest in host.state.trusted] if "ca" in compared.verdict.old_parts else []
-        node = self._inspect_control_node(options | {"known": [*options["known"], *newer]}, files)
+        node = inspect_control_node(options | {"known": [*options["known"], *newer]}, files)
         hosts = [
             _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
             for name, each in results.items()
         ]
         return ownership.check_host_ownership(node, hosts)
-
-    @staticmethod
-    def _inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:
-        directory, passphrase = options["pki_dir"], options["passphrase_file"]
-        required = [f"{directory}/{name}.{kind}" for name in options["authorities"] for kind in ("pem", "key")]
-        known = read_known_cas(files, directory).union(options["known"])
-        unusable = [error for name in options["authorities"] for error in _unusable_ca_errors(files, f"{directory}/{name}", options["needs_keys"])]
-        if options["needs_passphrase"]:
-            unusable += _unreadable_file_errors(files, passphrase)
-        return ownership.ControlNodePki(
-            environment=options["environment"],
-            directory=directory,
-            known=known,
-            has_ca=os.path.exists(required[0]),
-            missing=[path for path in [*required, passphrase] if path and not os.path.exists(path)],
-            unusable=unusable,
-            others=_other_environments_cas(files, options["control_dir"], known),
-            is_new=options["is_new"],
-        )
 
 
 def _find_refusal(options: dict[str, t.Any], files: ControlNodeFiles, not_ours: t.Sequence[str], too_old: t.Sequence[str]) -> dict[str, t.Any] | None:
@@ -243,53 +219,3 @@ def _parse_host_result(name: str, result: t.Mapping[str, t.Any], **flags: bool) 
     if result.get("rc") != 0:
         return ownership.HostTrust(name, unreachable_reason=str(result.get("msg") or "it does not answer").strip(), **flags)
     return ownership.HostTrust.from_output(name, str(result["stdout"]), **flags)
-
-
-def _unusable_ca_errors(files: ControlNodeFiles, stem: str, needs_key: bool) -> list[str]:
-    """Why this run cannot issue certificates with a CA."""
-    errors = _unreadable_file_errors(files, f"{stem}.pem") + (_unreadable_file_errors(files, f"{stem}.key") if needs_key else [])
-    if not errors and needs_key:
-        try:
-            ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        except ca.CaError as error:
-            errors = [f"{stem}.key: {error}"]
-    return errors + _crl_errors(files, f"{stem}.crl")
-
-
-def _crl_errors(files: ControlNodeFiles, path: str) -> list[str]:
-    """Why PostgreSQL could not read a list of revoked certificates. With such a list, PostgreSQL would let nobody in."""
-    if not os.path.exists(path):
-        return []
-    try:
-        x509.load_pem_x509_crl(files.read(path))
-    except ControlNodeFileError as error:
-        return [str(error)]
-    except ValueError:
-        return [
-            f"{path} is damaged. After a conflict in git, keep the version of the colleague who has changed the hosts last. If a server was"
-            " revoked only in the other one, put it into the inventory again, and run remove_server.yml once more"
-        ]
-    return []
-
-
-def _unreadable_file_errors(files: ControlNodeFiles, path: str) -> list[str]:
-    if not os.path.exists(path):
-        return [f"missing on this control node: {path}"]
-    try:
-        files.read(path)
-    except ControlNodeFileError as error:
-        return [str(error)]
-    return []
-
-
-def _other_environments_cas(files: ControlNodeFiles, control_dir: str, known: t.Collection[str]) -> dict[str, str]:
-    """The CAs of this control node's other environments, each with its directory."""
-    directories = {}
-    for parent in dict.fromkeys((os.path.dirname(control_dir), os.path.expanduser("~/.config/holdfast"))):
-        for path in glob.glob(f"{glob.escape(parent)}/*/pki/ca*.pem"):
-            try:
-                digests = read_ca_fingerprints(files, path)
-            except (ControlNodeFileError, ValueError):
-                continue  # it belongs to another environment, and does not matter here
-            directories.update({digest: os.path.dirname(os.path.dirname(path)) for digest in digests if digest not in known})
-    return directories

@@ -10,7 +10,7 @@ import datetime
 import pathlib
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.action import control_node
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import inspection
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
@@ -48,12 +48,12 @@ def write_merge_conflict(path: pathlib.Path) -> None:
 
 def test_a_conflict_in_the_list_of_revoked_certificates_is_refused(stem: str) -> None:
     files = ControlNodeFiles(NoVault())
-    assert control_node._unusable_ca_errors(files, stem, needs_key=True) == []
+    assert inspection._unusable_ca_errors(files, stem, needs_key=True) == []
     write_merge_conflict(pathlib.Path(f"{stem}.crl"))
-    assert ["ca.crl is damaged. After a conflict in git" in error for error in control_node._unusable_ca_errors(files, stem, needs_key=True)] == [True]
+    assert ["ca.crl is damaged. After a conflict in git" in error for error in inspection._unusable_ca_errors(files, stem, needs_key=True)] == [True]
 
 
 def test_a_conflict_in_the_certificate_of_the_ca_names_the_file(stem: str) -> None:
     write_merge_conflict(pathlib.Path(f"{stem}.pem"))
     with pytest.raises(ControlNodeFileError, match=r"ca\.pem is damaged"):
-        control_node.read_ca_fingerprints(ControlNodeFiles(NoVault()), f"{stem}.pem")
+        inspection.read_ca_fingerprints(ControlNodeFiles(NoVault()), f"{stem}.pem")
