@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shutil
+from pathlib import Path
+
 import pytest
 from support.billing import Billing
 from support.environment import Environment
@@ -51,9 +54,11 @@ def test_removed_client_gets_nothing_and_keeps_its_files(env: Environment, clien
     assert "has been revoked" in env.run_failing_playbook("site", "--limit", "web1").text
 
 
-def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env: Environment, clients: Billing) -> None:
+def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env: Environment, clients: Billing, tmp_path: Path) -> None:
+    """The folder is old: it has no copy of any certificate."""
+    shutil.copytree(env.state / "control/pki", tmp_path / "pki", ignore=shutil.ignore_patterns("issued"))
     env.power("off", "web2")
-    assert "web2 does not answer" in env.run_playbook("remove_client", "-e", "sso_removed_client=web2").text
+    assert "web2 does not answer" in env.run_playbook("remove_client", "-e", "sso_removed_client=web2", "-e", f"sso_pki_dir={tmp_path}/pki").text
     old = clients.password
     clients.change_password()
     env.power("on", "web2")

@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
@@ -16,10 +17,14 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownersh
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import load_first, read_issued
 
+_PEM_PATTERN = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
+
 
 @dataclasses.dataclass(frozen=True)
 class Removal:
-    """`found` is the output of tls_files on the client, if it answers. The server `asked` already refuses the keys in `revoked`."""
+    """`found` is the output of tls_files on the client, if it answers, and `on_servers` that of the servers' copies of its certificates. The
+    server `asked` already refuses the keys in `revoked`.
+    """
 
     name: str
     groups: t.Mapping[str, t.Sequence[str]]
@@ -27,12 +32,19 @@ class Removal:
     found: str
     asked: str
     revoked: t.Sequence[str]
+    on_servers: t.Sequence[str] = ()
+
+
+def choose_copy_keepers(*, groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    """The servers that keep copies of the clients' certificates. Two outlast the loss of one."""
+    return list(dict.fromkeys(name for group in ("sso_master", "sso_standbys", "sso_cluster", "sso_servers") for name in groups.get(group, ())))[:2]
 
 
 def plan_removal(removal: Removal) -> dict[str, t.Any]:
     """The `errors`, `all_keys` of the client, and a certificate for each key that is still `to_revoke`."""
-    # The copies on the control node also cover a host that is gone, or that lies.
-    copies = read_issued(removal.pki_dir).values()
+    # The copies also cover a host that is gone, or that lies.
+    on_servers = (each for output in removal.on_servers for pem in _PEM_PATTERN.findall(output) for each in load_first(pem.encode()))
+    copies = [*read_issued(removal.pki_dir).values(), *on_servers]
     on_host = [each for path, file in parse_host_files(removal.found).items() if path.endswith(".pem") for each in load_first(file.content)]
     candidates = [*filter(ca.is_client_only, copies), *on_host]
     certificates = {certificate_key_hash(each): ca.certificate_to_pem(each) for each in candidates if ca.has_dns_name(each, removal.name)}

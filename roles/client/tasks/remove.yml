@@ -11,12 +11,22 @@
   vars:
     _sso_reads_revocations: true
 
+- name: Read the copies of the client's certificates that the servers have
+  holdfast.sso.tls_files:
+    paths: ["{{ _sso_client_copies }}/{{ sso_removed_client | default('', true) | lower }}.pem"]
+  register: __sso_client_copies
+  failed_when: false  # nothing may prevent the revocation
+  ignore_errors: true  # otherwise a dead host would end the play
+  ignore_unreachable: true
+  when: inventory_hostname in _sso_summary.answering
+
 - name: Find the certificates of the client
   ansible.builtin.set_fact:
     _sso_client_removal: >-
       {{ '_client.removal.plan_removal' | holdfast.sso._decide(
            name=sso_removed_client | default('', true), groups=groups, pki_dir=_sso_client_directories.pki, asked=_sso_summary.asked | default('', true),
            found=hostvars[sso_removed_client | default('')].__sso_client_certificate.stdout | default(''),
+           on_servers=ansible_play_hosts | map('extract', hostvars, ['__sso_client_copies', 'stdout']) | select('defined'),
            revoked=hostvars[_sso_summary.asked | default('', true)].__sso_info.revocations | default([]) | map(attribute='key')) }}
   run_once: true
 
