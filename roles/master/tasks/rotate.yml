@@ -16,6 +16,11 @@
   vars:
     _sso_purpose: rotate
 
+# The master makes a snapshot as soon as it has the next secret. A retired passphrase or recipient must not open that snapshot.
+- name: Bring the backup and the key for snapshots up to date
+  ansible.builtin.include_tasks: backup/make.yml
+  when: __sso_master_plan.needs_backup
+
 - name: Check the progress of the rotation
   holdfast.sso.master_secret_info:
     rotation: true
