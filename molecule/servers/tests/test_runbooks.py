@@ -63,6 +63,7 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     users = ["user:root", *(f"certificate:{name}" for name in PROGRAMS)]
     env.api("m1", "PUT", VALUE.partition("/config")[0], {"enabled": True, "users": users, "fields": FIELDS})
     env.api("m1", "PUT", VALUE, {"properties": {"password": "before"}})
+    env.run_playbook("rotate_ca", "-e", "sso_ca_rotate=now")  # so they also have the next CA
     for program in PROGRAMS:
         env.run_playbook("issue_certificate", "-e", f"sso_program={program}", *folder_options(folder))
     copy_folder(env, kept)
@@ -92,7 +93,7 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     assert env.server("m1")["key_id"] != old_key_id
     for passphrase, opens in ((plain / "backup/passphrase", True), (kept / "backup/passphrase", False)):
         assert (opens_backup(passphrase, newest_backup(folder)), opens_new_snapshot(env, passphrase)) == (opens, opens)
-    env.run_playbook("issue_certificate", "-e", "sso_program=forged.example.com", *folder_options(kept))  # they still have the old CA
+    env.run_playbook("issue_certificate", "-e", "sso_program=forged.example.com", *folder_options(kept))  # they still have that CA
     shell(env, f"ansible-vault decrypt {kept}/programs/forged.example.com/client.key")
     assert [read_as(env, kept, program) for program in (*PROGRAMS, "forged.example.com")] == [{"no connection"}] * 3
     assert get(env, "/v1/peer/keyring", kept / "server.pem", kept / "server.key") == {"no connection"}

@@ -38,6 +38,16 @@
   run_once: true
   when: sso_certificate_source != 'environment_ca' or _sso_ca_step_is_due
 
+- name: Warn that a replacement is under way already
+  holdfast.sso.refuse:
+    reasons: []
+    warnings:
+      - >-
+        this run makes no new CA: it continues the replacement by {{ _sso_pki_dir }}/ca-new.pem. If somebody whom you do not trust has its key,
+        run undo_rotate_ca.yml, and then this again
+  run_once: true
+  when: sso_ca_to == 'trust' and _sso_ca_step != '' and sso_ca_rotate | default('', true) == 'now'
+
 - name: Make the next CA
   ansible.builtin.include_role:
     name: holdfast.sso.pki
