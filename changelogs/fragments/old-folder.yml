@@ -6,7 +6,15 @@ security_fixes:
     check with ``drill.yml`` that the passphrase in your safe opens the newest snapshot.
   - >-
     playbooks - refuse a passphrase or a recipient that was retired, unless ``sso_backup_reuse_retired`` names it.
+  - >-
+    rotate_secret.yml - replace an old key for snapshots before the next secret exists. A retired passphrase or recipient could open the first
+    snapshot with the new secret.
+  - >-
+    remove_client.yml - also revoke a key that a colleague has given to the client, if the client is off and the folder lacks its certificate.
+  - >-
+    restore_database.yml, rebuild_cluster.yml - do not set up a server that was removed after this checkout of the inventory.
 minor_changes:
+  - master - make new shares if the holders return to an earlier set. The role used the old shares again.
   - change_passphrase.yml - new playbook that replaces the passphrase of backups and snapshots, and keeps the old one.
   - playbooks - end by naming the files that they have changed in the control node's folder. ``status.yml`` says if the folder is old.
   - playbooks - warn if ``sso_backup_new_passphrase`` has no effect.

@@ -52,6 +52,7 @@ class ActionModule(ControlNodeAction):
         "found_in": {"type": "path"},
         "trusted": {"type": "str"},
         "is_folder_old": {"type": "bool", "default": False},
+        "newer_crl": {"type": "str", "default": ""},
         "revoked": {"type": "list", "elements": "dict"},
     }
     SPEC_RULES = {
@@ -124,6 +125,7 @@ class ActionModule(ControlNodeAction):
             for each in options["revoked"]
             for serial in sorted({int(each["serial"], 16), *_issued_serials(stem, each.get("key", ""))})
         ]
+        revoked += [ca.Revocation(serial, utc_now()) for serial in sorted(ca_history.list_serials(options.get("newer_crl", "").encode()))]
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
         authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))

@@ -14,7 +14,7 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_directories
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.inspection import inspect_control_node
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
@@ -24,7 +24,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import PROTECTION_SPEC, read_backup_settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 
@@ -81,7 +81,7 @@ class ActionModule(ControlNodeAction):
         found.pop(options["removed_host"], None)  # it may be in other hands
         compared = comparison.compare_with_hosts(playbook, options, files, {} if options["is_compared"] else found)
         if playbook == "status":
-            return {"notes": compared.verdict.notes}
+            return {"notes": [*compared.verdict.notes, *compared.verdict.warnings]}
         verdict = self._check_ownership(options, files, results, compared) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
         if refused := _find_refusal(options, files, verdict.refusals, compared.verdict.refusals):
             return refused
@@ -92,23 +92,19 @@ class ActionModule(ControlNodeAction):
             made = self._make_ca(options, files)
             result = {**(made or {"known": list(verdict.known)}), **locked, "changed": bool(made)}
         else:
-            result = {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, files, compared, found)}
-            result["warnings"] = [*locked.get("warnings", ()), *compared.verdict.notes, *read_backup_settings(options).warnings]
+            result = {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, compared, found)}
+            result["warnings"] = [*locked.get("warnings", ()), *compared.verdict.notes, *compared.verdict.warnings, *read_backup_settings(options).warnings]
         return {**result, "changed": _leave_note(options, files, self._task.check_mode) or result["changed"]}
 
-    def _begin_run(self, options: dict[str, t.Any], files: ControlNodeFiles, compared: comparison.Comparison, found: comparison.HostFiles) -> dict[str, t.Any]:
-        """The results that later plays need. In an incident, a folder that lacks only revocations gets them here."""
+    def _begin_run(self, options: dict[str, t.Any], compared: comparison.Comparison, found: comparison.HostFiles) -> dict[str, t.Any]:
+        """The results that later plays need."""
         earlier, old_parts = options["earlier"], compared.verdict.old_parts
-        listing = earlier.get("listing") or list_directories(filter(None, (options["pki_dir"], options["backup_dir"])))
-        keeps_ca = "ca" in old_parts or ("crl" in old_parts and not options["needs_keys"])
-        adopts = "crl" in old_parts and not keeps_ca
-        if adopts and not self._task.check_mode:
-            comparison.adopt_revocations(files, options["pki_dir"], options["authorities"], compared.hosts, utc_now())
         return {
-            "changed": adopts,
+            "changed": False,
             "notes": list(dict.fromkeys([*earlier.get("notes", ()), *compared.verdict.notes])),
-            "listing": listing,
-            "kept_ca": comparison.describe_kept_ca(compared.hosts, found) if keeps_ca else {},
+            "listing": earlier.get("listing") or list_files(options["pki_dir"], options["backup_dir"], options["passphrase_file"]),
+            "newer_cas": comparison.list_common_cas(compared.hosts, found) if "ca" in old_parts else None,
+            "newer_crl": comparison.find_newest_crl(compared.hosts, found) if old_parts & {"ca", "crl"} else "",
             "history": compared.history,
             "history_holders": comparison.list_history_holders(compared.history, found),
         }

@@ -24,7 +24,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_backup
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
-    BackupSettings,
     MasterPlan,
     MasterRun,
     master_errors,
@@ -88,7 +87,7 @@ class ActionModule(ShellAction):
         kept = find_backup(options["backup_dir"], recorded["key_id"], recorded["sha256"], backup.recipients) if recorded else None
         plan = plan_master(run, state, backup, kept)
         has_backups = plan.is_available and state["secret"] is not None
-        compared = self._compare_with_history(options, backup, plan, state["environment"]["id"]) if has_backups else NO_HISTORY
+        compared = self._compare_with_history(options, plan, state["environment"]["id"]) if has_backups else NO_HISTORY
         if compared.get("failed"):
             return compared
         result = dataclasses.asdict(plan) | compared
@@ -97,11 +96,11 @@ class ActionModule(ShellAction):
         if (plan.needs_secret or makes_backup) and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
             return refusal(errors)
         # The first play of a playbook has warned already, before this run could make a passphrase.
-        warnings = [*state.get("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
+        warnings = [*state.get("warnings", ()), *result.pop("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
         # The facts have the host's Python, if Ansible has just found it.
         return {"changed": False, "ansible_facts": state.get("ansible_facts", {}), "warnings": warnings, **result}
 
-    def _compare_with_history(self, options: t.Mapping[str, t.Any], backup: BackupSettings, plan: MasterPlan, environment_id: str) -> dict[str, t.Any]:
+    def _compare_with_history(self, options: t.Mapping[str, t.Any], plan: MasterPlan, environment_id: str) -> dict[str, t.Any]:
         """The results that depend on the history of the backups, or a refusal.
 
         The first play of a playbook has compared the folder too. But it may not have asked the master, and has saved the time for testing
@@ -112,11 +111,13 @@ class ActionModule(ShellAction):
         own = backup_history.read_folder_sources(options["backup_dir"])
         seen = backup_history.parse_history(first_play.get("history", "").encode())
         history = backup_history.merge_history([*backup_history.parse_host_sources(on_master), *filter(None, [seen]), *own], environment_id)
-        folder = read_folder_backup(ControlNodeFiles(AnsibleVault(self._loader)), backup, own, history, must_test=purpose != "site" or plan.needs_backup)
+        folder = read_folder_backup(ControlNodeFiles(AnsibleVault(self._loader)), options, own, history, must_test=purpose != "site" or plan.needs_backup)
         is_incident = first_play.get("playbook") in INCIDENT_PLAYBOOKS and purpose != "rotate"
         verdict = judge_folder(first_play["playbook"] if is_incident else PLAYBOOKS[purpose], backup=folder, history=history)
         if verdict.refusals:
             return refusal(verdict.refusals, f"this folder or inventory is older than the environment, so {REFUSED_STEPS[purpose]}")
+        if purpose == "passphrase" and history and history[-1].recipients:
+            return refusal(["the backups have recipients or shares, and this inventory names none: update it (docs/operations/backups.md)"])
         if verdict.notes:
             skipped = dict.fromkeys(("needs_backup", "needs_shares", "needs_snapshot_key_copies"), False)
             return {**NO_HISTORY, **skipped, "notes": verdict.notes, "kept_backup": None}
@@ -127,6 +128,7 @@ class ActionModule(ShellAction):
         is_new_period = bool(history) and folder.must_test and not folder.matches(history[-1])
         return {
             **NO_HISTORY,
+            "warnings": verdict.warnings if self._task.check_mode else [],  # in a real run, the module master_secret_backup warns
             "history": text,
             "history_takers": [name for name in plan.history_keepers if name not in holders],
             "is_new_period": is_new_period,

@@ -45,7 +45,9 @@ EMPTY: Fields = {"environment": None, "epoch": 0, "has_secret": False, "has_data
 
 
 def read_ledger() -> Fields:
-    """`environments` has those with a master secret, each with its `epoch` and the `key_ids` that every keyring must have."""
+    """`environments` has those with a master secret, each with its `epoch` and the `key_ids` that every keyring must have. If
+    servers were `removed`, it has the serial numbers of their certificates.
+    """
     content = read_file(LEDGER)
     try:
         environments = {each["environment"]: _summarize(each) for each in json.loads(content)["ledgers"] if each["secrets"]}
@@ -57,7 +59,9 @@ def read_ledger() -> Fields:
 def _summarize(ledger: t.Mapping[str, t.Any]) -> Fields:
     pruned, cancelled = ({(each["subject"], each["at"]) for each in ledger["records"] if each["kind"] == kind} for kind in ("prune", "cancel prune"))
     key_ids = {each["key_id"] for each in ledger["secrets"]} - {key_id for key_id, _at in pruned - cancelled}
-    return {"epoch": ledger["epoch"], "key_ids": sorted(key_ids)}
+    names = {each["subject"] for each in ledger["records"] if each["kind"] == "remove server"}
+    removed = {name: [each["serial"] for each in ledger["revocations"] if each["name"] == name] for name in sorted(names)}
+    return {"epoch": ledger["epoch"], "key_ids": sorted(key_ids), **({"removed": removed} if removed else {})}
 
 
 def find_successors(ledger: bytes, key_id: str) -> list[str]:

@@ -95,6 +95,11 @@ options:
   trusted:
     description: The CAs that the host must trust, as PEM.
     type: str
+  newer_crl:
+    description: The hosts' list of revoked certificates, if the control node lacks some of them. O(act=revoke) adds these too.
+    type: str
+    default: ""
+    version_added: 0.5.0
   is_folder_old:
     description: Whether the hosts have a newer CA than this control node. Then O(act=issue) replaces no certificate.
     type: bool

@@ -209,10 +209,15 @@ listing:
   returned: success, without O(make_ca)
   type: dict
   version_added: 0.5.0
-kept_ca:
-  description: If the folder's CA is old, the C(trusted) CAs and the C(crls) that the hosts keep. Otherwise empty.
+newer_cas:
+  description: If the folder's CA is old, the CAs that all hosts trust, as PEM. Otherwise V(none).
   returned: success, without O(make_ca)
-  type: dict
+  type: str
+  version_added: 0.5.0
+newer_crl:
+  description: If the folder's CA or its list of revoked certificates is old, the list of the hosts. Otherwise empty.
+  returned: success, without O(make_ca)
+  type: str
   version_added: 0.5.0
 history:
   description: The history of the backups, as far as the folder and the hosts know it.

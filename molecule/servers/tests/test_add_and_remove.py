@@ -88,12 +88,14 @@ def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environme
 
 
 def test_folder_without_the_revocation_is_refused_but_may_remove_a_server(env: Environment, tmp_path: Path) -> None:
-    old, revoked = copy_folder(env, tmp_path / "old"), env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial")
+    old, revoked = copy_folder(env, tmp_path / "old"), env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial | sort")
     (tmp_path / "old/pki/ca.crl").unlink()
     assert "has entries that ca.crl in this folder lacks" in env.run_failing_playbook("renew_certificates", "--limit", "m1", *old).text
+    restore = env.run_failing_playbook("restore_database", "--check", "-e", "sso_replace_database=true", *old)
+    assert "s2 was removed from the environment, and this inventory would give it the master secret again" in restore.text
     removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no", *old)
     assert f"{tmp_path}/old/pki/ca.crl" in removal.text.partition("This run has changed these files")[2]
-    assert env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial") == revoked
+    assert env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial | sort") == revoked
     shutil.copy(tmp_path / "old/pki/ca.crl", env.state / "control/pki")
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 import shutil
 from pathlib import Path
 
@@ -86,7 +87,9 @@ def test_copy_with_the_old_passphrase_is_refused(env: Environment, copy: Path, p
 
 
 def test_current_folder_with_the_old_passphrase_is_refused(env: Environment, copy: Path) -> None:
-    assert "the passphrase that was retired on" in refusal(env, "backup_secret", "-e", f"sso_backup_passphrase_file={copy}/backup/passphrase")
+    old = ["-e", f"sso_backup_passphrase_file={copy}/backup/passphrase"]
+    assert "the passphrase that was retired on" in refusal(env, "site", *old)
+    assert "the passphrase that was retired on" in env.run_playbook("status", *old).text
 
 
 def test_status_only_says_that_the_copy_is_old(env: Environment, copy: Path) -> None:
@@ -118,7 +121,20 @@ def test_retired_recipient_returns_only_on_request(env: Environment, passphrase:
     assert f"{BOB}, which was retired on" in refusal(env, "site", *recipients(ANN, BOB))
     assert env.run_playbook("backup_secret", *recipients(ANN, BOB, reused=(BOB,))).changed
     assert "the passphrase that was retired on" in refusal(env, "site")
-    env.run_playbook("change_passphrase")
+    assert "retired" in refusal(env, "change_passphrase")
+    passphrase.rename(passphrase.with_name("passphrase.until-2000-01-01T000000Z"))
+    env.run_playbook("backup_secret")
+
+
+def test_rotation_gives_no_new_secret_to_a_retired_passphrase(env: Environment, passphrase: Path) -> None:
+    """The master makes a snapshot as soon as it has the next secret."""
+    old = passphrase.rename(passphrase.with_name("passphrase.until-2000-01-02T000000Z"))
+    passphrase.write_text(f"changed by hand {secrets.token_hex(8)}", encoding="utf-8")
+    passphrase.chmod(0o600)
+    with env.start_playbook("rotate_secret") as playbook:
+        playbook.wait_for_output("Record the next secret")
+    assert not opens_new_snapshot(env, old)
+    env.run_playbook("rotate_secret")
 
 
 def test_copy_does_not_go_back_to_the_old_ca(env: Environment, copy: Path, tmp_path: Path) -> None:

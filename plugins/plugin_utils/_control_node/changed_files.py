@@ -8,34 +8,37 @@
 
 from __future__ import annotations
 
+import contextlib
+import glob
 import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX
 
-# For each directory, the time at which each of its entries was last changed.
+# For each pattern of paths, the time at which each match was last changed.
 Listing = t.Mapping[str, t.Mapping[str, str]]
 
 
-def list_directories(directories: t.Iterable[str]) -> dict[str, dict[str, str]]:
-    """A subdirectory is one entry. Hidden files are locks and temporary files."""
-    listing: dict[str, dict[str, str]] = {}
-    for directory in directories:
-        try:
-            listing[directory] = {each.name: str(each.stat(follow_symlinks=False).st_mtime_ns) for each in os.scandir(directory) if each.name[0] != "."}
-        except OSError:
-            listing[directory] = {}
-    return listing
+def list_files(pki_dir: str, backup_dir: str | None, passphrase_file: str | None) -> Listing:
+    """A subdirectory is one entry. Hidden files, such as the lock, are left out. The passphrase may be in another directory."""
+    beginnings = [f"{pki_dir}/", backup_dir and f"{backup_dir}/", passphrase_file]
+    return {pattern: _read_times(pattern) for pattern in (f"{glob.escape(each)}*" for each in beginnings if each)}
+
+
+def _read_times(pattern: str) -> dict[str, str]:
+    times = {}
+    for path in glob.glob(pattern):
+        with contextlib.suppress(OSError):
+            times[path] = str(os.stat(path).st_mtime_ns)
+    return times
 
 
 def describe_changes(*, before: Listing, notes: t.Sequence[str]) -> list[str]:
     """The lines with which a playbook ends. `notes` say which steps it has skipped, because the folder is old."""
-    changed = []
-    for directory, entries in list_directories(before).items():
-        old = before[directory]
-        names = [name for name in sorted({*entries, *old}) if entries.get(name) != old.get(name)]
-        for name in names:
-            if name.removesuffix(ABOUT_SUFFIX) == name or name.removesuffix(ABOUT_SUFFIX) not in names:
-                changed.append(f"  {os.path.join(directory, name)}{'' if name in entries else ' (removed)'}")
+    old = {path: time for times in before.values() for path, time in times.items()}
+    new = {path: time for pattern in before for path, time in _read_times(pattern).items()}
+    changed = {path for path in {*old, *new} if old.get(path) != new.get(path)}
+    descriptions = {path + ABOUT_SUFFIX for path in changed}
+    lines = [f"  {path}{'' if path in new else ' (removed)'}" for path in sorted(changed - descriptions)]
     heading = "This run has changed these files. Commit them or copy them to your colleagues, and update your safe copy (docs/operations/backups.md):"
-    return [*notes, *([heading, *changed] if changed else [])]
+    return [*notes, *([heading, *lines] if lines else [])]

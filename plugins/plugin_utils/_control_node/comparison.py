@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 import dataclasses
-import datetime
 import os
 import typing as t
 
@@ -24,7 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_fol
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import certificate_fingerprint
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master import backup_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import read_backup_settings, read_folder_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import read_folder_backup
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_history import parse_host_cas, read_folder_ca
 
@@ -68,7 +67,9 @@ def _read_backups(options: t.Mapping[str, t.Any], files: ControlNodeFiles, found
     if not any(each.environment_id == environment_id for each in on_hosts):
         return None, [], ""
     history = backup_history.merge_history([*on_hosts, *own], environment_id)
-    return read_folder_backup(files, read_backup_settings(options), own, history), history, backup_history.format_history(environment_id, history)
+    # A passphrase in the folder has come together with the backups. One in another place may be older than they are.
+    is_elsewhere = os.path.dirname(options["passphrase_file"] or "") != options["backup_dir"]
+    return read_folder_backup(files, options, own, history, must_test=is_elsewhere), history, backup_history.format_history(environment_id, history)
 
 
 def list_history_holders(history: str, found: HostFiles) -> list[str]:
@@ -76,23 +77,14 @@ def list_history_holders(history: str, found: HostFiles) -> list[str]:
     return [name for name, contents in found.items() if history and contents.get(backup_history.PATH_ON_SERVERS) == history.strip().encode()]
 
 
-def describe_kept_ca(hosts: t.Sequence[HostCa], found: HostFiles) -> dict[str, t.Any]:
-    """What the hosts keep in an incident if the folder's CA is old: their lists of revoked certificates, and the CAs that all of them trust.
-
-    A new host gets these CAs. One host alone cannot add a CA to them.
-    """
+def list_common_cas(hosts: t.Sequence[HostCa], found: HostFiles) -> str:
+    """The CAs that all hosts trust, as PEM. In an incident with an old CA, a new host gets these. One host alone cannot add a CA to them."""
     common = frozenset.intersection(*(host.state.trusted for host in hosts))
     bundle = next(content for path, content in found[hosts[0].name].items() if path.endswith("/ca.pem"))
-    return {
-        "trusted": "".join(ca.certificate_to_pem(each) for each in load_certificates(bundle) if certificate_fingerprint(each) in common),
-        "crls": {name: f"{content.decode()}\n" for name, contents in found.items() for path, content in contents.items() if path.endswith("/revoked.crl")},
-    }
+    return "".join(ca.certificate_to_pem(each) for each in load_certificates(bundle) if certificate_fingerprint(each) in common)
 
 
-def adopt_revocations(files: ControlNodeFiles, directory: str, authorities: t.Sequence[str], hosts: t.Sequence[HostCa], now: datetime.datetime) -> None:
-    """Add the certificates that the hosts list as revoked to the folder's lists. Raises CaError."""
-    revoked = [ca.Revocation(serial, now) for serial in sorted({serial for host in hosts for serial in host.revoked or ()})]
-    for stem in (f"{directory}/{name}" for name in dict.fromkeys(["ca", *authorities])):
-        authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        if crl := ca.update_crl(authority, files.read(f"{stem}.crl") if os.path.exists(f"{stem}.crl") else None, revoked, now):
-            files.write_public(f"{stem}.crl", crl)
+def find_newest_crl(hosts: t.Sequence[HostCa], found: HostFiles) -> str:
+    """The longest list of revoked certificates on the hosts. Empty if they have none."""
+    newest = max(hosts, key=lambda host: (host.revoked is not None, len(host.revoked or ())))
+    return next((f"{content.decode()}\n" for path, content in found[newest.name].items() if path.endswith("/revoked.crl")), "")

@@ -59,6 +59,8 @@ class ControlNodeFiles:
         content = _read_file(path)
         if not content.startswith(VAULT_HEADER):
             return content
+        if b"\n<<<<<<< " in content:
+            raise ControlNodeFileError(f"{path} has a conflict of git: keep the version of the colleague who has changed the hosts last")
         if not self.has_password:
             raise ControlNodeFileError(f"{path} is encrypted with ansible-vault, and this run has no vault password: add --vault-password-file FILE")
         try:

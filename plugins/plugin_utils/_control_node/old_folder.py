@@ -34,7 +34,7 @@ NEXT_STEPS: dict[Relation, str] = {
 IN_AN_INCIDENT: dict[Part, str] = {
     "backup": "This run makes no backup, no key for snapshots and no new master secret. Get the newer files, and run site.yml",
     "ca": "This run leaves the certificates of the hosts, and the list of revoked ones, as they are. Get the newer folder, and run it again",
-    "crl": "This run adds them to ca.crl",
+    "crl": "This run takes none of them back",
 }
 
 
@@ -83,6 +83,12 @@ class FolderBackup:
     opens: t.Callable[[str], bool] | None = None
     must_test: bool = False
     reused: frozenset[str] = frozenset()
+    holders: frozenset[str] = frozenset()  # the keys of those who would get shares
+    escrows: t.Mapping[str, frozenset[str]] = dataclasses.field(default_factory=dict)  # the holders of each earlier set of shares, by its recipient
+
+    def list_keys(self, period: Period) -> frozenset[str]:
+        """The recipients of a period, and the holders of its shares."""
+        return frozenset(period.recipients).union(*(self.escrows.get(each, ()) for each in period.recipients))
 
     def has_backup_of(self, period: Period) -> bool:
         return not self.backups.isdisjoint(period.backups)
@@ -103,11 +109,12 @@ class Difference:
 
 @dataclasses.dataclass(frozen=True)
 class Verdict:
-    """A playbook stops for `refusals`. It prints `notes`, and takes no step that goes back in the `old_parts`."""
+    """A playbook stops for `refusals`. It prints `notes`, and takes no step that goes back in the `old_parts`. `warnings` change nothing."""
 
     refusals: list[str]
     notes: list[str]
     old_parts: frozenset[Part]
+    warnings: list[str]
 
 
 def judge_folder(
@@ -123,15 +130,22 @@ def judge_folder(
         _compare_backup(backup, history) if backup and history else None,
         *((_compare_ca(ca, hosts), _compare_crl(ca, hosts)) if ca else ()),
     ]
-    # change_passphrase.yml is about to replace a retired passphrase.
-    differences = [each for each in found if each and (playbook, each.relation) != ("change_passphrase", "retired")]
+    is_replacing = playbook == "change_passphrase" and bool(history) and not history[-1].recipients
+    differences = [each for each in found if each and not (is_replacing and each.relation == "retired")]
     old_parts = frozenset(each.part for each in differences)
+    warnings = _unused_passphrase_warnings(backup, history[-1]) if backup and history and not found[0] and not is_replacing else []
     if playbook in INCIDENT_PLAYBOOKS:
-        return Verdict([], [f"OLD FOLDER: {each.sentence}. {IN_AN_INCIDENT[each.part]}" for each in differences], old_parts)
+        return Verdict([], [f"OLD FOLDER: {each.sentence}. {IN_AN_INCIDENT[each.part]}" for each in differences], old_parts, warnings)
     steps = [NEXT_STEPS[relation] for relation in NEXT_STEPS if any(each.relation == relation for each in differences)]
     if playbook == "status":
-        return Verdict([], [*(f"OLD FOLDER: {each.sentence}" for each in differences), *steps], old_parts)
-    return Verdict([*(each.sentence for each in differences), *steps], [], old_parts)
+        return Verdict([], [*(f"OLD FOLDER: {each.sentence}" for each in differences), *steps], old_parts, warnings)
+    return Verdict([*(each.sentence for each in differences), *steps], [], old_parts, warnings)
+
+
+def _unused_passphrase_warnings(folder: FolderBackup, newest: Period) -> list[str]:
+    if folder.must_test and folder.opens and newest.check and not folder.matches(newest):
+        return ["the passphrase file does not open the newest backup. If it has a new passphrase, backup_secret.yml makes a backup with it"]
+    return []
 
 
 def _compare_backup(folder: FolderBackup, history: t.Sequence[Period]) -> Difference | None:
@@ -152,8 +166,10 @@ def _compare_backup(folder: FolderBackup, history: t.Sequence[Period]) -> Differ
 
 def _find_retired_key(folder: FolderBackup, history: t.Sequence[Period]) -> Difference | None:
     """The folder is current, and asks for another protection. That is how people change it, unless the key was in use before."""
+    # A holder of a share is no present recipient, because a recipient opens the backups alone.
+    wanted = (folder.recipients - set(history[-1].recipients)) | (folder.holders - folder.list_keys(history[-1]))
     for period, following in reversed(list(itertools.pairwise(history))):
-        returning = (folder.recipients & set(period.recipients)) - set(history[-1].recipients) - folder.reused
+        returning = (wanted & folder.list_keys(period)) - folder.reused
         when = _readable(following.since)
         if returning:
             return Difference("backup", "retired", f"the inventory or its shares name {', '.join(sorted(returning))}, which was retired on {when}")

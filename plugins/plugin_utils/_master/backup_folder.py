@@ -14,7 +14,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import FolderBackup
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import Period, Source
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient, list_escrows
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import was_replaced_after
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import make_tester
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import BackupSettings
@@ -39,14 +39,14 @@ def read_backup_settings(options: t.Mapping[str, t.Any]) -> BackupSettings:
         own_recipients=options["recipients"],
         uses_shares=bool(shares),
         shares_recipient=find_shares_recipient(options["backup_dir"], shares) if is_complete else None,
-        reused=options["reused"],
     )
 
 
 def read_folder_backup(
-    files: ControlNodeFiles, settings: BackupSettings, own: t.Sequence[Source], history: t.Sequence[Period], *, must_test: bool = False
+    files: ControlNodeFiles, options: t.Mapping[str, t.Any], own: t.Sequence[Source], history: t.Sequence[Period], *, must_test: bool = False
 ) -> FolderBackup:
     """`own` are the backups in the folder."""
+    settings, holders = read_backup_settings(options), options["shares"].get("holders")
     try:
         opens = make_tester(files.read(settings.passphrase_file)) if settings.has_passphrase and not settings.recipients else None
     except ControlNodeFileError:
@@ -57,5 +57,7 @@ def read_folder_backup(
         recipients=frozenset(settings.recipients),
         opens=opens,
         must_test=must_test or is_interrupted,
-        reused=frozenset(settings.reused),
+        reused=frozenset(options["reused"]),
+        holders=frozenset(map(str, holders.values() if isinstance(holders, dict) else ())),
+        escrows={each["recipient"]: frozenset(each["holders"].values()) for each in list_escrows(options["backup_dir"])},
     )

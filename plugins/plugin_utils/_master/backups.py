@@ -36,10 +36,14 @@ def find_backup(directory: str, key_id: str | None, sha256: str, recipients: t.S
 
 
 def find_shares_recipient(directory: str, shares: Fields) -> str | None:
-    """The age recipient of the newest shares with these holders and this threshold."""
-    escrows = [escrow for _path, escrow in read_descriptions(directory, "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
-    matching = [each for each in escrows if each["holders"] == shares["holders"] and each["threshold"] == int(shares["threshold"])]
-    return matching[-1]["recipient"] if matching else None
+    """The age recipient of the newest shares, if they have these holders and this threshold. Earlier shares are retired."""
+    newest = (list_escrows(directory) or [{}])[-1]
+    return newest["recipient"] if (newest.get("holders"), newest.get("threshold")) == (shares["holders"], int(shares["threshold"])) else None
+
+
+def list_escrows(directory: str) -> list[Fields]:
+    """The descriptions of all sets of shares, the newest last."""
+    return [escrow for _path, escrow in read_descriptions(directory, "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
 
 
 def read_descriptions(directory: str, pattern: str, required: set[str]) -> list[tuple[str, Fields]]:

@@ -48,7 +48,6 @@ class BackupSettings:
     own_recipients: t.Sequence[str] = ()
     uses_shares: bool = False
     shares_recipient: str | None = None
-    reused: t.Sequence[str] = ()
 
     @property
     def warnings(self) -> list[str]:

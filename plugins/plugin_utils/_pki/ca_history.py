@@ -109,7 +109,7 @@ def read_folder_ca(files: ControlNodeFiles, directory: str, trusted: t.Sequence[
         CaState(frozenset(digest for name in trusted for digest in read(name)), next(iter(read(issuer)), None), history.changed_at),
         known=read_known_cas(files, directory),
         next_ca=next(iter(read("ca-new")), None),
-        revoked=frozenset(entry.serial_number for content in lists for crl in _load_crls(content) for entry in crl),
+        revoked=list_serials(b"".join(lists)),
         is_lost=may_be_lost and not history.changed_at and not os.path.exists(f"{directory}/ca.key"),
     )
 
@@ -139,6 +139,16 @@ def _parse_directory(name: str, contents: t.Mapping[str, bytes]) -> HostCa:
         revoked=frozenset(entry.serial_number for crl in crls for entry in crl) if crls else None,
         revoked_at=max((f"{_written_at(crl):{_TIME_FORMAT}}" for crl in crls), default=""),
     )
+
+
+def list_serials(crls: bytes) -> frozenset[int]:
+    """The serial numbers in a file with one or more lists of revoked certificates."""
+    return frozenset(entry.serial_number for crl in _load_crls(crls) for entry in crl)
+
+
+def choose_crl(*, own: str, newer: str) -> str:
+    """The folder's `own` list, unless it would take back a revocation of the hosts' `newer` one."""
+    return own if list_serials(own.encode()) >= list_serials(newer.encode()) else newer
 
 
 def _written_at(crl: x509.CertificateRevocationList) -> datetime.datetime:

@@ -7,8 +7,9 @@
     pki_dir: "{{ _sso_pki_dir }}"
     name: "{{ item }}"
     revoked: "{{ _sso_revoked_certificates }}"
+    newer_crl: "{{ _sso_newer_crl }}"
   loop: "{{ _sso_ca_trusted }}"
   loop_control:
     label: "{{ item }}.crl"
   run_once: true
-  when: sso_certificate_source == 'environment_ca' and _sso_kept_ca is falsy
+  when: sso_certificate_source == 'environment_ca' and not _sso_is_ca_old

@@ -24,6 +24,6 @@
     renew_days: "{{ sso_certificate_renew_days }}"
     found: "{{ __sso_found.stdout }}"
     found_in: "{{ sso_certificate_directory }}"
-    trusted: "{{ _sso_kept_ca.trusted if _sso_kept_ca else _sso_ca_content }}"
-    is_folder_old: "{{ _sso_kept_ca is truthy }}"
+    trusted: "{{ __sso_control_node.newer_cas if _sso_is_ca_old else _sso_ca_content }}"
+    is_folder_old: "{{ _sso_is_ca_old }}"
   register: __sso_signed

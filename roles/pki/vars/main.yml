@@ -32,9 +32,11 @@ _sso_crl: "{{ _sso_pki_dir }}/ca.crl"
 _sso_crl_of_folder: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
-_sso_crl_content: "{{ _sso_kept_ca.crls[inventory_hostname] | default('') if _sso_kept_ca else _sso_crl_of_folder }}"
-# What the hosts keep during an incident, if they have a newer CA than this control node. Otherwise empty.
-_sso_kept_ca: "{{ __sso_control_node.kept_ca | default({}) }}"
+_sso_crl_content: >-
+  {{ _sso_newer_crl if _sso_is_ca_old else '_pki.ca_history.choose_crl' | holdfast.sso._decide(own=_sso_crl_of_folder, newer=_sso_newer_crl) }}
+# During an incident, the hosts may have a newer CA or a longer list than this control node.
+_sso_is_ca_old: "{{ __sso_control_node.newer_cas | default(none) is not none }}"
+_sso_newer_crl: "{{ __sso_control_node.newer_crl | default('') }}"
 # The service that gets the certificate.
 _sso_certificate_service: >-
   {{ {'/etc/ssod/tls': 'ssod', '/etc/ssoctl/tls': 'client'}[sso_certificate_directory] | default('postgresql' if sso_certificate_takes_crl | bool else '') }}

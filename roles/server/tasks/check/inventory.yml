@@ -26,7 +26,7 @@
     heading: "{{ _sso_refusal_heading }}"
     reasons: >-
       {{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors
-         + '_preflight.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) }}
+         + '_preflight.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) + _sso_removed_errors }}
     warnings: >-
       {{ _sso_host_problems.warnings + '_preflight.new_environment.new_environment_warnings' | holdfast.sso._decide(
            groups=groups, parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
@@ -37,6 +37,10 @@
     _sso_parts_by_host: >-
       {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_checked.parts')))
          | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
+    _sso_removed_errors: >-
+      {{ '_restore.removed_servers.removed_server_errors' | holdfast.sso._decide(
+           states=_sso_infos, servers=groups['sso_servers'], crl=(sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path) ~ '/ca.crl')
+         if _sso_restores_database or _sso_lost_members is defined else [] }}
     _sso_standby_errors: >-
       {{ [] if _sso_restores_database else '_server.standby.new_standby_errors' | holdfast.sso._decide(
            states=_sso_infos, listed=_sso_hosts | selectattr('_sso_is_listed') | map(attribute='inventory_hostname'),

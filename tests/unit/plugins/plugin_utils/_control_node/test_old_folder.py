@@ -55,6 +55,11 @@ RECIPIENTS = [Period(day(1), ("ann", "bob"), "", ("b1",)), Period(day(2), ("ann"
 SHARES = [Period(day(1), ("shares1",), "", ("b1",)), Period(day(2), ("shares2",), "", ("b2",))]
 
 
+def new_shares(holders: str) -> FolderBackup:
+    escrows = {"shares1": frozenset({"ann", "bob"}), "shares2": frozenset({"ann", "cy"})}
+    return FolderBackup(frozenset({"b2"}), frozenset({"shares3"}), holders=frozenset(holders.split()), escrows=escrows)
+
+
 def folder(trusted: str, issuer: str, changed: int = 0, *, known: str = "", next_ca: str | None = None, revoked: t.Iterable[int] = ()) -> FolderCa:
     """Each letter is a CA."""
     return FolderCa(CaState(frozenset(trusted), issuer, day(changed)), frozenset(trusted + known + (next_ca or "")), next_ca, frozenset(revoked))
@@ -157,15 +162,23 @@ def test_whether_a_folder_is_old(case: Case, is_old: bool) -> None:
         (recipients("ann bob", "b2", reused=["bob"]), RECIPIENTS, None),
         (recipients("ann bob", "b3"), [*RECIPIENTS, Period(day(3), ("ann", "bob"), "", ("b3",))], None),
         (recipients("shares1", "b2"), SHARES, "name shares1"),
+        (new_shares("ann bob eve"), SHARES, "name bob"),
+        (new_shares("ann eve"), SHARES, None),
+        (dataclasses.replace(new_shares(""), recipients=frozenset({"ann"})), SHARES, "name ann"),
     ],
 )
 def test_current_folder_returns_to_a_retired_key_only_on_request(backup: FolderBackup, history: list[Period], retired: str | None) -> None:
     refusals = judge_folder("backup_secret", backup=backup, history=history).refusals
     assert [retired in refusals[0], "sso_backup_reuse_retired" in refusals[1]] == [True, True] if retired else refusals == []
-    assert judge_folder("change_passphrase", backup=backup, history=history).refusals == []
+    assert bool(judge_folder("change_passphrase", backup=backup, history=history).refusals) == bool(retired and history[-1].recipients)
     assert judge_folder("recover", backup=backup, history=history).old_parts == ({"backup"} if retired else set())
 
 
 def test_run_without_a_backup_saves_the_time_for_testing_the_passphrase() -> None:
     current = FolderBackup(frozenset({"b3"}), opens=lambda _check: pytest.fail("the passphrase was tested"))
     assert judge_folder("site", backup=current, history=PASSPHRASES).refusals == []
+
+
+@pytest.mark.parametrize(("word", "warns"), [("new", False), ("mistyped", True)])
+def test_passphrase_that_opens_no_backup_gets_a_warning(word: str, warns: bool) -> None:
+    assert bool(judge_folder("status", backup=passphrase(word, "b2"), history=PASSPHRASES).warnings) == warns

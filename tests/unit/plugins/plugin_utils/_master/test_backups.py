@@ -43,9 +43,10 @@ def test_a_backup_counts_only_unaltered_and_with_the_wanted_protection(tmp_path:
     assert find_backup(str(tmp_path), "k1", sha256, ["age1a"]) is None
 
 
-def test_the_newest_shares_of_the_same_holders_and_threshold_count(tmp_path: pathlib.Path) -> None:
+def test_only_the_newest_shares_count_and_only_for_the_same_holders_and_threshold(tmp_path: pathlib.Path) -> None:
     holders = {"alice": "age1a", "bob": "age1b"}
     for name, made_at, threshold in (("a", "2027", 2), ("b", "2026", 2), ("c", "2028", 3)):
         (tmp_path / f"escrow-{name}.json").write_text(json.dumps({"holders": holders, "threshold": threshold, "made_at": made_at, "recipient": name}))
-    assert find_shares_recipient(str(tmp_path), {"holders": holders, "threshold": "2"}) == "a"
-    assert find_shares_recipient(str(tmp_path), {"holders": holders | {"bob": "age1c"}, "threshold": 2}) is None
+    assert find_shares_recipient(str(tmp_path), {"holders": holders, "threshold": "3"}) == "c"
+    assert find_shares_recipient(str(tmp_path), {"holders": holders, "threshold": 2}) is None
+    assert find_shares_recipient(str(tmp_path), {"holders": holders | {"bob": "age1c"}, "threshold": 3}) is None

@@ -9,6 +9,7 @@ from __future__ import annotations
 import datetime
 import pathlib
 import shutil
+import types
 import typing as t
 
 import pytest
@@ -16,6 +17,7 @@ from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._restore.removed_servers import removed_server_errors
 
 NOW = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
 FILES = ControlNodeFiles(t.cast("t.Any", None))  # no file is encrypted
@@ -29,6 +31,12 @@ def make_ca(folder: pathlib.Path, name: str, revoked: t.Sequence[int] = ()) -> c
     authority = ca.load_ca(certificate, key)
     (folder / f"{name}.crl").write_bytes(ca.update_crl(authority, None, [ca.Revocation(each, NOW) for each in revoked], NOW) or b"")
     return authority
+
+
+def action() -> ActionModule:
+    made = ActionModule.__new__(ActionModule)
+    made._task = t.cast("t.Any", types.SimpleNamespace(check_mode=False))
+    return made
 
 
 def on_host(folder: pathlib.Path, *trusted: str) -> dict[str, bytes]:
@@ -73,13 +81,23 @@ def test_conflict_in_the_history_names_the_file(folders: tuple[pathlib.Path, pat
         compare(folders[1], "site")
 
 
-def test_incident_adds_the_revocations_of_the_hosts_to_the_folder(folders: tuple[pathlib.Path, pathlib.Path]) -> None:
+def test_incident_takes_no_revocation_back(folders: tuple[pathlib.Path, pathlib.Path]) -> None:
     old, new = folders
     (new / "ca.crl").write_bytes(ca.update_crl(ca.load_ca(*((new / name).read_bytes() for name in ("ca.pem", "ca.key"))), None, [ca.Revocation(2, NOW)], NOW))
     compared = compare(old, "remove_server", db=on_host(new, "ca"))
     assert compared.verdict.old_parts == {"crl"}
-    comparison.adopt_revocations(FILES, str(old), ["ca"], compared.hosts, NOW)
-    assert ca.revoked_serials((old / "ca.crl").read_bytes()) == {1, 2}
+    newer = comparison.find_newest_crl(compared.hosts, {"db": on_host(new, "ca")})
+    assert ca_history.choose_crl(own=(old / "ca.crl").read_text(), newer=newer) == (new / "ca.crl").read_text()
+    action().execute({"act": "revoke", "pki_dir": str(old), "name": "ca", "revoked": [], "newer_crl": newer}, FILES)
+    assert ca_history.list_serials(ca_history.choose_crl(own=(old / "ca.crl").read_text(), newer=newer).encode()) == {1, 2}
+
+
+@pytest.mark.parametrize(("serial", "own_ledger", "is_refused"), [("2", {}, True), ("1", {}, False), ("2", {"e1": {}}, False)])
+def test_restore_sets_up_no_server_whose_removal_the_folder_lacks(
+    folders: tuple[pathlib.Path, pathlib.Path], serial: str, own_ledger: dict[str, t.Any], is_refused: bool
+) -> None:
+    states = {name: {"host": {"ledger": {"environments": each}}} for name, each in (("m1", own_ledger), ("m2", {"e1": {"removed": {"m1": [serial]}}}))}
+    assert bool(removed_server_errors(states=states, servers=["m1", "m2"], crl=str(folders[0] / "ca.crl"))) == is_refused
 
 
 @pytest.mark.parametrize("trusted", [("ca", "ca-new"), ("ca-new",)])
@@ -87,16 +105,14 @@ def test_new_host_in_an_incident_trusts_what_all_hosts_trust(folders: tuple[path
     old, new = folders
     make_ca(new, "planted")
     found = {"m1": on_host(new, *trusted, "planted"), "m2": on_host(new, *trusted)}
-    kept = comparison.describe_kept_ca(compare(old, "restore_database", **found).hosts, found)
-    assert kept["trusted"].strip().encode() == found["m2"]["/tls/ca.pem"]
+    common = comparison.list_common_cas(compare(old, "restore_database", **found).hosts, found)
+    assert common.strip().encode() == found["m2"]["/tls/ca.pem"]
 
-    action = ActionModule.__new__(ActionModule)
-    action._task = t.cast("t.Any", type("Task", (), {"check_mode": False}))
     options = {"act": "issue", "pki_dir": str(old), "name": "ca", "host": "db2", "names": ["DNS:db2"], "optional_names": [], "names_in_use": [], "days": 9}
     options |= {"request": ca.create_csr(ca.generate_private_key_pem()).decode(), "renew_days": 1, "for_ssod": False, "for_client": False}
-    options |= {"found": "", "found_in": "/tls", "trusted": kept["trusted"], "is_folder_old": True}
+    options |= {"found": "", "found_in": "/tls", "trusted": common, "is_folder_old": True}
     if "ca" in trusted:
-        assert {each["name"]: each["content"] for each in action.execute(options, FILES)["install"]}["ca.pem"] == kept["trusted"]
+        assert {each["name"]: each["content"] for each in action().execute(options, FILES)["install"]}["ca.pem"] == common
     else:
         with pytest.raises(ControlNodeFileError, match="the other hosts no longer trust this CA"):
-            action.execute(options, FILES)
+            action().execute(options, FILES)
