@@ -14,7 +14,7 @@
       ignore_errors: true  # otherwise a dead host would end the play
       timeout: 30
       register: __sso_sampled
-      failed_when: false
+      failed_when: false  # a host that cannot be read does not count
 
     - name: Check whether the control node's folder is old
       holdfast.sso.control_node:
@@ -32,6 +32,6 @@
         recipients: "{{ sso_backup_recipients | default([]) | holdfast.sso.as_list }}"
         shares: "{{ sso_backup_shares | default({}) | holdfast.sso.as_dict }}"
         reused: "{{ sso_backup_reuse_retired | default([]) | holdfast.sso.as_list }}"
-      ignore_errors: true  # for example, if a file of the folder is damaged
       register: __sso_folder
-      failed_when: false
+      failed_when: false  # a damaged file of the folder must not hide the status
+      ignore_errors: true  # and neither must a variable that cannot be evaluated
