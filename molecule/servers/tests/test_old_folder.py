@@ -132,7 +132,7 @@ def test_rotation_gives_no_new_secret_to_a_retired_passphrase(env: Environment, 
     passphrase.write_text(f"changed by hand {secrets.token_hex(8)}", encoding="utf-8")
     passphrase.chmod(0o600)
     with env.start_playbook("rotate_secret") as playbook:
-        playbook.wait_for_output("Record the next secret")
+        playbook.wait_for_output("Back up the keyring with the next secret")
     assert not opens_new_snapshot(env, old)
     env.run_playbook("rotate_secret")
 
