@@ -13,9 +13,10 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
 
 SPEC = {"paths": {"type": "list", "elements": "str", "required": True}}
-# plugin_utils/_control_node/ownership.py reads this form.
+# plugin_utils/_control_node/ownership.py reads this form. The directory of the backup belongs to the operator, so root follows no link there.
 SCRIPT = """for file in {paths}; do
   [ -e "$file" ] || continue
+  case $file in *.age | *.age.about.json) [ ! -L "$file" ] || continue ;; esac
   stat --format '== %a %U %G %n' "$file"
   case $file in
     *.key) ! grep -q -x -e '-----BEGIN PRIVATE KEY-----' "$file" || openssl pkey -in "$file" -pubout </dev/null ;;

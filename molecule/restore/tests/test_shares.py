@@ -81,3 +81,8 @@ def test_two_shares_open_the_backup_and_none_is_left_on_the_host(env: Environmen
     standby = env.master_and_standby()[1]
     env.run_playbook("restore_secret", "-vvv", "-e", json.dumps(variables | {"sso_restore_host": standby, "sso_backup_share_files": opened_shares}))
     assert [name for name in env.host(standby).file("/run").listdir() if "holdfast" in name] == []
+
+
+def test_passphrase_comes_back_only_on_request(env: Environment) -> None:
+    assert "the passphrase that was retired" in env.run_failing_playbook("backup_secret").text
+    assert env.run_playbook("backup_secret", "-e", "sso_backup_reuse_retired=passphrase").changed
