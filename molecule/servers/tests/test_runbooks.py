@@ -13,11 +13,12 @@ from pathlib import Path
 import pytest
 from support.administrators import copy_folder, folder_options, newest_backup, opens_backup, opens_new_snapshot, run_on_control_node
 from support.environment import Environment
+from support.probes import SLOW_PERIOD, running_probes
 from support.report import Report
 from support.runbooks import runbook
 from support.snapshots import FIELDS
 
-pytestmark = pytest.mark.usefixtures("unrestarted_servers")
+pytestmark = pytest.mark.order(-1)  # the tests of upgrades leave a schema of which this release makes no snapshot
 PROGRAMS = ("leaver.example.com", "billing.example.com")
 VALUE = "/v1/applications/leaving/config/database"
 
@@ -77,12 +78,19 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
 
     env.ssh("m1", "cat >/tmp/leaver.pem", stdin=(kept / f"programs/{PROGRAMS[0]}/client.pem").read_bytes())
     (inventory := tmp_path / "folder.json").write_text(json.dumps({"all": {"vars": {"sso_control_dir": str(folder)}}}), encoding="utf-8")
-    with env.using(inventories=[*env.inventories, inventory]), runbook("colleague-leaves", env, report) as book:
+    with (
+        env.using(inventories=[*env.inventories, inventory]),
+        runbook("colleague-leaves", env, report) as book,
+        running_probes(env, ["m1", "s1"], SLOW_PERIOD) as probes,
+    ):
+        recording = probes.record()
         book.run("m1", FILE="/tmp/leaver.pem")
         book.run("m1", FILE=str(new_password), FOLDER=str(folder))
         shutil.copy(new_password, vault_password)
         while book.remaining:
             book.run("m1", FOLDER=str(folder), NAME=PROGRAMS[1])
+        requests = recording.read()
+        assert (requests.failed("decrypt") + requests.failed("encrypt"), requests.count("decrypt") > 0) == ([], True)
     env.api("m1", "PUT", VALUE, {"properties": {"password": "after"}})
 
     copy_folder(env, plain)
