@@ -33,7 +33,7 @@ def test_every_runbook_is_run_by_a_scenario() -> None:
     """`with runbook(PAGE)` fails unless the test runs every block of the page."""
     paths = [*PROJECT.glob("molecule/*/tests/test_runbooks.py"), PROJECT / "molecule/shared/support/members.py"]
     sources = "".join(path.read_text() for path in paths)
-    assert sorted(set(re.findall(r'(?:with|,) runbook\("([a-z-]+)"', sources))) == PAGES
+    assert sorted(set(re.findall(r'(?:with|,)\s+runbook\("([a-z-]+)"', sources))) == PAGES
 
 
 @pytest.mark.parametrize("page", PAGES)
