@@ -30,6 +30,6 @@
   loop: "{{ '_client.removal.choose_copy_keepers' | holdfast.sso._decide(groups=groups) }}"
   changed_when: true
   failed_when: false  # the control node has a copy too
-  ignore_errors: true  # otherwise a dead server would end the play
+  ignore_errors: true  # noqa: ignore-errors  # otherwise a dead server would end the play
   ignore_unreachable: true
   when: __sso_signed | default({}) is changed and not ansible_check_mode
