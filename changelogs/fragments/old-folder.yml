@@ -12,7 +12,8 @@ security_fixes:
   - >-
     remove_client.yml - also revoke a key that a colleague has given to the client, if the client is off and the folder lacks its certificate.
   - >-
-    restore_database.yml, rebuild_cluster.yml - do not set up a server that was removed after this checkout of the inventory.
+    site.yml, restore_database.yml, rebuild_cluster.yml - do not set up a server that was removed after this checkout of the inventory. To add
+    it on purpose, use ``add_server.yml``, or name it in ``sso_returning_server``.
 minor_changes:
   - master - make new shares if the holders return to an earlier set. The role used the old shares again.
   - change_passphrase.yml - new playbook that replaces the passphrase of backups and snapshots, and keeps the old one.

@@ -22,6 +22,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import Shell
 
 CONFIG = "/etc/ssod/ssod.toml"
+AUDIT_LOG = "/var/log/ssod/audit.log"
 SEALED_KEYRING = "/var/lib/ssod/keyring.sealed"
 SQLITE_DATABASE = "/var/lib/ssod/sso.db"
 # The resource agent is removed together with the cluster's resources. While it is there, a cluster chooses the master.

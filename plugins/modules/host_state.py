@@ -105,7 +105,7 @@ RETURN = r"""
 host:
   description:
     - The host's C(platform), C(closed_ports), C(addresses), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
-      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(database), C(restore_note) and C(cluster_members).
+      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(has_audit_log), C(database), C(restore_note) and C(cluster_members).
   returned: success
   type: dict
 server:
@@ -114,6 +114,7 @@ server:
   type: dict
 """
 
+import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils import _environment_state, _host_state
@@ -169,6 +170,7 @@ def main() -> None:
         ],
         "addresses": read_configured_addresses(),
         "ledger": ledger,
+        "has_audit_log": os.path.exists(_host_state.AUDIT_LOG),
         "database": database,
         "restore_note": _environment_state.read_restore_note(),
         "cluster_members": corosync.list_members(_host_state.read_file(corosync.CONFIG).decode(errors="replace")),

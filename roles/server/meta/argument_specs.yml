@@ -15,6 +15,9 @@ argument_specs:
           - root has no special rights. It is an SSO administrator only if you name it here.
         type: str
         default: root
+      sso_returning_server:
+        description: A removed and wiped server that C(site.yml) or a restore may set up again. C(add_server.yml) does not need this.
+        type: str
       sso_topology:
         description:
           - How another server becomes the master.

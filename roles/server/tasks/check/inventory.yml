@@ -38,9 +38,13 @@
       {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_checked.parts')))
          | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
     _sso_removed_errors: >-
-      {{ '_restore.removed_servers.removed_server_errors' | holdfast.sso._decide(
-           states=_sso_infos, servers=groups['sso_servers'], crl=(sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path) ~ '/ca.crl')
-         if _sso_restores_database or _sso_lost_members is defined else [] }}
+      {{ '_preflight.removed_servers.removed_server_errors' | holdfast.sso._decide(
+           states=_sso_infos.values() | list + _sso_others, servers=dict(_sso_servers_to_set_up | zip(_sso_servers_to_set_up | map('extract', _sso_infos))),
+           crl=(sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path) ~ '/ca.crl',
+           is_restoring=_sso_restores_database or _sso_lost_members is defined) }}
+    _sso_servers_to_set_up: >-
+      {{ ansible_play_hosts | select('in', groups['sso_servers'] | default([]))
+         | reject('in', [sso_new_server | default(''), sso_returning_server | default('')]) | list }}
     _sso_standby_errors: >-
       {{ [] if _sso_restores_database else '_server.standby.new_standby_errors' | holdfast.sso._decide(
            states=_sso_infos, listed=_sso_hosts | selectattr('_sso_is_listed') | map(attribute='inventory_hostname'),

@@ -17,7 +17,7 @@ from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._restore.removed_servers import removed_server_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.removed_servers import removed_server_errors
 
 NOW = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
 FILES = ControlNodeFiles(t.cast("t.Any", None))  # no file is encrypted
@@ -92,12 +92,27 @@ def test_incident_takes_no_revocation_back(folders: tuple[pathlib.Path, pathlib.
     assert ca_history.list_serials(ca_history.choose_crl(own=(old / "ca.crl").read_text(), newer=newer).encode()) == {1, 2}
 
 
-@pytest.mark.parametrize(("serial", "own_ledger", "is_refused"), [("2", {}, True), ("1", {}, False), ("2", {"e1": {}}, False)])
-def test_restore_sets_up_no_server_whose_removal_the_folder_lacks(
-    folders: tuple[pathlib.Path, pathlib.Path], serial: str, own_ledger: dict[str, t.Any], is_refused: bool
+@pytest.mark.parametrize(
+    ("change", "refused_by"),
+    [
+        ({}, {"site", "restore"}),
+        ({"crl": "missing.crl", "serial": "1"}, {"site", "restore"}),
+        ({"serial": "1"}, set()),
+        ({"own_ledger": {"e1": {}}}, set()),
+        ({"has_audit_log": False}, {"restore"}),
+        ({"enrolled": [{"name": "m1"}]}, {"restore"}),
+    ],
+)
+def test_no_run_sets_up_a_server_whose_removal_the_folder_lacks(
+    folders: tuple[pathlib.Path, pathlib.Path], change: dict[str, t.Any], refused_by: set[str]
 ) -> None:
-    states = {name: {"host": {"ledger": {"environments": each}}} for name, each in (("m1", own_ledger), ("m2", {"e1": {"removed": {"m1": [serial]}}}))}
-    assert bool(removed_server_errors(states=states, servers=["m1", "m2"], crl=str(folders[0] / "ca.crl"))) == is_refused
+    case: dict[str, t.Any] = {"serial": "2", "crl": "ca.crl", "own_ledger": {}, "has_audit_log": True, "enrolled": None, **change}
+    removed = {"host": {"ledger": {"environments": case["own_ledger"]}, "has_audit_log": case["has_audit_log"]}}
+    other = {"host": {"ledger": {"environments": {"e1": {"removed": {"m1": [case["serial"]]}}}}}, "servers": case["enrolled"]}
+    servers: dict[str, t.Any] = {"m1": removed, "m2": other, "off": {}}
+    for run in ("site", "restore"):
+        errors = removed_server_errors(states=list(servers.values()), servers=servers, crl=str(folders[0] / case["crl"]), is_restoring=run == "restore")
+        assert bool(errors) == (run in refused_by)
 
 
 @pytest.mark.parametrize("trusted", [("ca", "ca-new"), ("ca-new",)])
