@@ -12,11 +12,11 @@ from ssod.client.exchange import Request
 from ssod.deliveries.template import ConfigName
 from ssod.remote import RemoteClient
 from ssod.schemas.applications import Watched
+from ssod.system.backoff import Backoff
 
 # A server that has lost its database answers sooner, and says that changes may be missing. The next read then asks the others.
 LONG_POLL_SECONDS = 30
-# The pauses after failed attempts double from the first to the second (seconds).
-MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.5, 8.0
+FOLLOWER_BACKOFF = Backoff(0.5, 8.0)
 
 # Each configuration, or why a server has refused it.
 Readings = dict[ConfigName, Config | str]
@@ -62,7 +62,7 @@ class Follower:
         self._application = application
         self._names = names
         self._publish = publish
-        self._pause = MIN_RETRY_SECONDS
+        self._backoff = FOLLOWER_BACKOFF
         # Nothing announces that a server with a newer value is back. So these are read again after each long poll.
         self._outdated: set[str] = set()
 
@@ -72,21 +72,21 @@ class Follower:
             try:
                 self._follow()
                 # Two servers that each refuse a part of the requests must not keep this loop busy.
-                time.sleep(max(0.0, started + MIN_RETRY_SECONDS - time.monotonic()))
+                time.sleep(max(0.0, started + FOLLOWER_BACKOFF.first - time.monotonic()))
             except HoldfastError as error:
                 if is_refusal(error):
                     self._publish({ConfigName(self._application, name): describe_error(error) for name in self._names})
                 else:
                     self._publish(Outage(self._application, describe_error(error)))
                     self._client.move_to_next_server()
-                time.sleep(self._pause)  # nothing reports that a server or a right is back
-                self._pause = min(self._pause * 2, MAX_RETRY_SECONDS)
+                self._backoff = self._backoff.after_failure(now := time.monotonic())
+                time.sleep(self._backoff.at - now)  # nothing reports that a server or a right is back
 
     def _follow(self) -> None:
         """Returns if changes may have been missed, for example because another server has answered."""
         cursor = self._watch(None).cursor  # before the read, so that no change falls between the two
         self.read(self._names)
-        self._pause = MIN_RETRY_SECONDS
+        self._backoff = FOLLOWER_BACKOFF
         self._publish(Contact(self._application))
         while not (answer := self._watch(cursor)).lost:
             self._publish(Contact(self._application))

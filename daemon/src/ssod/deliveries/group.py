@@ -12,9 +12,10 @@ from msgspec.structs import replace
 from ssod.deliveries.plan import Delivery, UnitAction, Verb
 from ssod.deliveries.state import DeliveryRecord, OldFile, PendingAction, State
 from ssod.deliveries.units import UnitView
+from ssod.system.backoff import Backoff
 
-# The pauses between attempts double from the first to the second (seconds).
-MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 10.0, 300.0
+# The pauses between attempts. They need no jitter, because the files and the units belong to this host alone.
+NO_FAILURES = Backoff(10.0, 300.0, jitter=0.0)
 
 Names = frozenset[str]
 Command = tuple[str, ...]
@@ -148,16 +149,6 @@ class Now(NamedTuple):
     chance: float
 
 
-class Backoff(NamedTuple):
-    """The next attempt is not before `at`."""
-
-    at: float = 0.0
-    failures: int = 0
-
-    def after_failure(self, now: Now) -> "Backoff":
-        return Backoff(now.monotonic + min(MIN_RETRY_SECONDS * 2 ** min(self.failures, 10), MAX_RETRY_SECONDS), self.failures + 1)
-
-
 class Change(NamedTuple):
     """Files that are being replaced. `stamps` is None until they are. `failed_before` are checks. `is_quiet`: no action follows."""
 
@@ -186,8 +177,8 @@ class Group:
     held: Names = frozenset()  # kept old by a check
     alone: tuple[Names, ...] = ()  # to be tried one by one, because a check has refused them together
     stamps: dict[str, str] = field(default_factory=dict)  # at the last comparison
-    file_retry: Backoff = field(default_factory=Backoff)
-    restore_retry: Backoff = field(default_factory=Backoff)
+    file_retry: Backoff = NO_FAILURES
+    restore_retry: Backoff = NO_FAILURES
 
     seen: UnitView = field(default_factory=UnitView)
     observed_at: float = float("-inf")
@@ -196,7 +187,7 @@ class Group:
     restarts_before: int | None = None  # at the beginning of the watch
     failure: str = ""  # of the unit, which leads to a revert unless other files are still to be tried
     is_urgent: bool = False  # the next action waits for no spread
-    unit_retry: Backoff = field(default_factory=Backoff)
+    unit_retry: Backoff = NO_FAILURES
     restarted_at: float | None = None  # when a restart by systemd was last seen
     crash_loop_until: float = 0.0
     dependents_started_for: float | None = None  # the start of the unit after which that was last done

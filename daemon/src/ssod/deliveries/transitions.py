@@ -8,8 +8,8 @@ from collections.abc import Mapping
 
 from ssod.deliveries import unit_watch
 from ssod.deliveries.group import (
+    NO_FAILURES,
     Acted,
-    Backoff,
     Change,
     Check,
     Checked,
@@ -112,9 +112,9 @@ def step(before: Group, event: Event, now: Now) -> Group:
 
 def _end_step(group: Group, now: Now) -> None:
     if not _find_failing(group):
-        group.file_retry = Backoff()
+        group.file_retry = NO_FAILURES
     elif not group.file_retry.failures:
-        group.file_retry = group.file_retry.after_failure(now)
+        group.file_retry = group.file_retry.after_failure(now.monotonic)
     if not (group.running or group.next_job or group.dirty or group.alone or _find_undo(group)):
         unit_watch.finish_attempts(group, now)
 
@@ -144,8 +144,8 @@ def _take_new_values(group: Group, offers: Mapping[str, Offer | str]) -> None:
         elif offer == earlier:
             continue
         else:
-            group.file_retry = Backoff() if record.problem else group.file_retry
-            group.unit_retry = Backoff()
+            group.file_retry = NO_FAILURES if record.problem else group.file_retry
+            group.unit_retry = NO_FAILURES
         group.dirty |= {name}
         group.alone = ()
 
@@ -154,7 +154,7 @@ def _retry_now(group: Group, now: Now) -> None:
     for name in group.records:
         group.update(name, is_repaired=False)
     group.try_again(frozenset(group.records))
-    group.file_retry = group.restore_retry = Backoff()
+    group.file_retry = group.restore_retry = NO_FAILURES
     unit_watch.hurry(group, now)
 
 
@@ -173,7 +173,7 @@ def _take_offers(group: Group, now: Now) -> dict[str, Offer | str]:
         names, group.dirty = group.dirty, frozenset()
         if _may_retry(group) and now.monotonic >= group.file_retry.at:
             names |= _find_failing(group)
-            group.file_retry = group.file_retry.after_failure(now)
+            group.file_retry = group.file_retry.after_failure(now.monotonic)
         names = group.linked_with(names and names | group.held)  # a new key may be what a held certificate needs
     group.held -= names
     for linked in {group.rules.sets[name] for name in names & group.rejected}:
@@ -287,13 +287,13 @@ def _finish_restore(group: Group, files: Mapping[str, OldFile], result: Restored
     if result.problem:
         for name in files:
             _set_problem(group, name, f"the old file cannot be put back: {result.problem}")
-        group.restore_retry = group.restore_retry.after_failure(now)
+        group.restore_retry = group.restore_retry.after_failure(now.monotonic)
         return
     for name, old in files.items():
         group.update(name, undo=None, versions=old.versions, stamp=result.stamps[name])
         group.stamps[name] = result.stamps[name]
     group.try_again(group.linked_with(result.lost))
     if group.restore_retry.failures:
-        group.dirty, group.restore_retry = group.dirty.union(files), Backoff()
+        group.dirty, group.restore_retry = group.dirty.union(files), NO_FAILURES
     unit_watch.note_unit(group, result.unit, now)
     unit_watch.follow_restore(group, files, now)

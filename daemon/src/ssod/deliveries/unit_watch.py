@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 
 from msgspec.structs import replace
 
-from ssod.deliveries.group import Act, Acted, Backoff, Check, Checked, Group, Names, Now
+from ssod.deliveries.group import NO_FAILURES, Act, Acted, Check, Checked, Group, Names, Now
 from ssod.deliveries.plan import Verb
 from ssod.deliveries.state import OldFile, PendingAction
 from ssod.deliveries.units import STABLE_SECONDS, UnitView
@@ -50,7 +50,7 @@ def resume(group: Group, now: Now) -> None:
 
 
 def hurry(group: Group, now: Now) -> None:
-    group.is_urgent, group.unit_retry = True, Backoff()
+    group.is_urgent, group.unit_retry = True, NO_FAILURES
     if (pending := group.pending) is not None and not pending.is_watching:
         _set_pending(group, replace(pending, problem=pending.problem if pending.check_problem else ""), now, now.monotonic)
 
@@ -164,7 +164,7 @@ def _try_newest_again(group: Group, now: Now) -> None:
             pending = PendingAction("restart", 0.0, can_revert=True, is_second_try=True)
             _set_pending(group, pending, now, now.monotonic)
         group.is_urgent, group.latest = True, now.monotonic + MAX_BURST_SECONDS
-        group.unit_retry = group.unit_retry.after_failure(now)
+        group.unit_retry = group.unit_retry.after_failure(now.monotonic)
         group.try_again(names)
 
 
@@ -265,7 +265,7 @@ def _watch(group: Group, pending: PendingAction, now: Now) -> None:
     elif unit.condition in ("starting", "stopping") or unit.may_return(now.monotonic):
         group.due = now.monotonic + group.rules.watch_seconds  # only systemd limits a start
     elif is_over and not (crashes and unit.is_up and now.monotonic < unit.started_at + group.rules.watch_seconds):
-        group.unit_retry = group.unit_retry if pending.is_revert else Backoff()
+        group.unit_retry = group.unit_retry if pending.is_revert else NO_FAILURES
         _finish(group)
 
 
@@ -305,7 +305,7 @@ def _retry_later(group: Group, pending: PendingAction, problem: str, now: Now) -
     if problem != pending.problem:
         group.say(problem, is_problem=True)
     if now.monotonic >= group.unit_retry.at:
-        group.unit_retry = group.unit_retry.after_failure(now)
+        group.unit_retry = group.unit_retry.after_failure(now.monotonic)
     _set_pending(group, replace(pending, problem=problem, is_watching=False), now, group.unit_retry.at)
 
 

@@ -9,28 +9,16 @@ from ssod.errors import SnapshotFailed, SsodError
 from ssod.snapshots.jobs import Check, Copied, Copy, Made, Standby, Storage
 from ssod.snapshots.repository import PlaceState
 from ssod.snapshots.worker_client import run_in_worker
+from ssod.system.backoff import Backoff
 
-# After a failure, wait this long (seconds). The time doubles with each failure. A new snapshot is tried at once.
-FIRST_RETRY_DELAY, MAX_RETRY_DELAY = 2.0, 120.0
+# The pauses after failures. A new snapshot is tried at once.
+SNAPSHOT_BACKOFF = Backoff(2.0, 120.0)
 # A copy may take MIN_COPY_TIMEOUT seconds, and one more for each MIN_BYTES_PER_SECOND.
 MIN_COPY_TIMEOUT = 300.0
 MIN_BYTES_PER_SECOND = 50_000
 MAX_ERROR_LENGTH = 500
 # A copy that mostly waits for a slow place does not keep this host busy, and must not delay the next snapshot.
 MAX_BUSY_PER_CPU_SECOND = 4
-
-
-class Backoff:
-    """When to try again after failures (monotonic seconds)."""
-
-    def __init__(self) -> None:
-        self.reset()
-
-    def reset(self) -> None:
-        self.retry_at, self._delay = 0.0, FIRST_RETRY_DELAY
-
-    def fail(self, now: float, at_least: float = 0.0) -> None:
-        self.retry_at, self._delay = now + max(self._delay, at_least), min(2 * self._delay, MAX_RETRY_DELAY)
 
 
 def describe_failure(error: SsodError) -> str:
@@ -63,7 +51,7 @@ class Copier:
         self._tried: Made | None = None
         self._saved: Made | None = None
         self._checked_at = self._read_at = clock.monotonic()
-        self._backoff = Backoff()
+        self._backoff = SNAPSHOT_BACKOFF
 
     def note_change(self, at: int) -> None:
         if self.state.unsaved_since is None:
@@ -87,7 +75,7 @@ class Copier:
         return self._saved is not None and self._saved.began >= snapshot.began
 
     def copy_if_due(self, snapshot: Made, target: Storage | Standby) -> None:
-        is_retry_due = snapshot is not self._saved and self._clock.monotonic() >= self._backoff.retry_at
+        is_retry_due = snapshot is not self._saved and self._clock.monotonic() >= self._backoff.at
         if not self.is_busy and (snapshot is not self._tried or is_retry_due) and snapshot is not self.lost_snapshot:
             if self._checking is not None:
                 self._checking.cancel()
@@ -110,14 +98,14 @@ class Copier:
         try:
             copied = await run_in_worker(Copy(snapshot, target), Copied, _copy_timeout(snapshot.name))
         except SnapshotFailed as error:
-            self._backoff.fail(self._clock.monotonic())
+            self._backoff = self._backoff.after_failure(self._clock.monotonic())
             self.note_failure(describe_failure(error))
             return
         if copied.is_gone:
             self.lost_snapshot = snapshot
             self.note_failure("the snapshot was removed from the master before it was copied; the next one replaces it")
             return
-        self._backoff.reset()
+        self._backoff = SNAPSHOT_BACKOFF
         self._saved, self._checked_at, self._read_at = snapshot, self._clock.monotonic(), self._clock.monotonic()
         busy = min(self._clock.monotonic() - started, MAX_BUSY_PER_CPU_SECOND * copied.cpu_seconds)
         unsaved_since = self._on_saved(snapshot, busy, copied)

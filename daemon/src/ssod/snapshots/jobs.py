@@ -13,11 +13,15 @@ from ssod.secret.backup import BackupDecryptionKey
 # "missing" includes a file that is cut off.
 CopyState = Literal["saved", "missing", "damaged"]
 
+# How long the database may be silent (seconds). The limit doubles with each failure, because the database may only be slow.
+MIN_SILENCE_LIMIT, MAX_SILENCE_LIMIT = 40.0, 640.0
+
 
 class Make(msgspec.Struct, frozen=True, tag=True):
     """`keyring` is a keyring document. `spare_directory` is used if `directory` cannot be written. `previous` and
     `highest_counter` are what the master remembers. `accepts_loss` releases the kept snapshot. `expected_time` is what
     the database's clock should show, in seconds since 1970. `missed` is an earlier master's snapshot that this one had not known.
+    The job fails if the database is silent for `silence_limit` seconds.
     """
 
     database: DatabaseConfig
@@ -34,6 +38,7 @@ class Make(msgspec.Struct, frozen=True, tag=True):
     expiry_paused: bool = False
     expected_time: float = 0.0
     missed: Checkpoint | None = None
+    silence_limit: float = MIN_SILENCE_LIMIT
 
 
 class Made(msgspec.Struct, frozen=True, tag=True):

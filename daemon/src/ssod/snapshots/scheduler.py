@@ -14,8 +14,8 @@ from ssod.core.snapshots import MAX_BUSY_SHARE, LastRun, next_snapshot_time
 from ssod.db.snapshot_notes import Notes
 from ssod.errors import SnapshotFailed, SsodError
 from ssod.node.context import ServiceBase, ServiceContext
-from ssod.snapshots.copier import Backoff, Copier, describe_failure
-from ssod.snapshots.jobs import Copied, Made, Make, Unfit
+from ssod.snapshots.copier import SNAPSHOT_BACKOFF, Copier, describe_failure
+from ssod.snapshots.jobs import MAX_SILENCE_LIMIT, MIN_SILENCE_LIMIT, Copied, Made, Make, Unfit
 from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.snapshots.repository import PlaceState, SnapshotRepository
 from ssod.snapshots.targets import find_targets, own_directory, place_kind
@@ -51,7 +51,7 @@ class SnapshotScheduler(ServiceBase):
         self._making: asyncio.Task[Made | SsodError] | None = None
         self._newest: Made | None = None
         self._last_run: LastRun | None = None
-        self._backoff = Backoff()
+        self._backoff = SNAPSHOT_BACKOFF
         self._is_stopped = False
         self._check_interval = min(max(settings.interval, MIN_CHECK_INTERVAL), MAX_CHECK_INTERVAL)
         self._checkpoint: Checkpoint | None = None
@@ -148,7 +148,7 @@ class SnapshotScheduler(ServiceBase):
     def _is_due(self) -> bool:
         is_urgent = self._last_run is None or self._last_urgent_change > self._last_run.started
         due = next_snapshot_time(self._last_run, self._changed_at, self._settings.interval, is_urgent=is_urgent)
-        return (self._making is None or self._making.done()) and self._node.clock.monotonic() >= max(due, self._backoff.retry_at)
+        return (self._making is None or self._making.done()) and self._node.clock.monotonic() >= max(due, self._backoff.at)
 
     def _update_copiers(self) -> None:
         targets = find_targets(self._config, self._settings, self._context)
@@ -191,12 +191,13 @@ class SnapshotScheduler(ServiceBase):
             made = self._require_fit(await run_in_worker(job, cast("type[Made | Unfit]", Made | Unfit), MAKE_TIMEOUT))
         except SsodError as error:
             now = self._node.clock.monotonic()
-            self._backoff.fail(now, at_least=min((now - started) / MAX_BUSY_SHARE, self._settings.overdue_after))
+            backoff, rest = self._backoff.after_failure(now), (now - started) / MAX_BUSY_SHARE
+            self._backoff = backoff._replace(at=max(backoff.at, now + min(rest, self._settings.overdue_after)))
             for copier in self._copiers.values():
                 copier.note_failure(f"the master cannot make a snapshot: {describe_failure(error)}")
             return error
         self._update_copiers()  # they must know the changes before this snapshot, because their copy may fail
-        self._backoff.reset()
+        self._backoff = SNAPSHOT_BACKOFF
         self._note_checkpoint(made.checkpoint, made.marks)
         if made.marks or accepts_loss:  # a person has chosen this state
             self._unknown_counters, self._missed = range(0), None
@@ -240,7 +241,7 @@ class SnapshotScheduler(ServiceBase):
         try:
             await self._context.disk_executor(os.stat, self._settings.key_file)
         except OSError as error:
-            self._backoff.reset()  # this check is cheap, and a playbook may be about to write the file
+            self._backoff = SNAPSHOT_BACKOFF  # this check is cheap, and a playbook may be about to write the file
             raise SnapshotFailed(f"{self._settings.key_file} cannot be read: {error.strerror}", next_step="run site.yml") from None
         audit_barrier.begin_audit_tracking()
         self._authorizer.authorize(_SYSTEM_CALL, NO_ROLE_REQUIRED, audit=("make snapshot", "", keyring.current.id.hex()))
@@ -260,4 +261,5 @@ class SnapshotScheduler(ServiceBase):
             node.clock_guard.is_expiry_paused,
             node.clock_guard.earliest_database_time(),
             self._missed,
+            min(MIN_SILENCE_LIMIT * 2 ** min(self._backoff.failures, 10), MAX_SILENCE_LIMIT),
         )

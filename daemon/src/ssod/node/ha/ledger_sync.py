@@ -17,6 +17,7 @@ from ssod.node.keyring_store import KeyringStore, with_database_current_key
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
 from ssod.system import audit_barrier
+from ssod.system.backoff import Backoff
 from ssod.system.tasks import spawn_background_task
 
 # The time limit for one answer (seconds).
@@ -27,8 +28,8 @@ LEDGER_REPLY_WAIT_SECONDS = 1.0
 MAX_PLAIN_SERVERS_ASKED = 8
 # Answers count as recent for this long (seconds). This is longer than a new master waits for the earlier one.
 LEDGER_PULL_FRESH_SECONDS = 8.0
-# While something is lost or missing, a server asks again. The pause doubles from the first value to the second (seconds).
-MIN_LEDGER_RETRY_SECONDS, MAX_LEDGER_RETRY_SECONDS = 1.0, 30.0
+# While something is lost or missing, a server asks again.
+LEDGER_BACKOFF = Backoff(1.0, 30.0)
 
 
 class LedgerSync:
@@ -51,7 +52,7 @@ class LedgerSync:
         self._prepared_at = float("-inf")
         self._prepare_lock = asyncio.Lock()
         self._problems: object = None
-        self._retry_at, self._retry_delay = 0.0, MIN_LEDGER_RETRY_SECONDS
+        self._backoff = LEDGER_BACKOFF
         self._callbacks: dict[str, asyncio.Task[None]] = {}
 
     async def apply_read(self, read: EnvironmentRead, ledger_before: Ledger) -> bool:
@@ -174,10 +175,10 @@ class LedgerSync:
             lost_changes.has_unchecked_records and not node.is_attached,
         )
         if problems != self._problems:
-            self._problems, self._retry_at, self._retry_delay = problems, now, MIN_LEDGER_RETRY_SECONDS
-        if not any(problems) or now < self._retry_at:
+            self._problems, self._backoff = problems, LEDGER_BACKOFF
+        if not any(problems) or now < self._backoff.at:
             return
-        self._retry_at, self._retry_delay = now + self._retry_delay, min(2 * self._retry_delay, MAX_LEDGER_RETRY_SECONDS)
+        self._backoff = self._backoff.after_failure(now)
         # Any server may have the secret. But if all servers asked all others, the cost would grow with the square of their number.
         asks_all = node.settings.may_become_master and (missing or lacks_keyring or node.mastership is Mastership.ACTIVE)
         if tasks := self._start_pulls(each for each in self._other_servers() if asks_all or each.may_become_master):
