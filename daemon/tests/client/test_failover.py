@@ -2,6 +2,7 @@
 
 import json
 import ssl
+import time
 
 import pytest
 
@@ -33,6 +34,24 @@ def test_error_names_every_server_and_only_the_last_gets_the_full_time() -> None
     assert failover.time_limits(15, 0) == (15, 15)
     with pytest.raises(Unreachable, match=r"^a:1: refused; b:2: lost$"):
         failover.handle(ANSWER_LOST)
+
+
+@pytest.mark.parametrize(("last", "is_asked_again"), [(NOT_CONNECTED, True), (problem(503, "no-keyring"), False)])
+def test_slow_server_gets_the_rest_of_the_time_if_no_other_answers(
+    monkeypatch: pytest.MonkeyPatch, last: Response | Unreachable, is_asked_again: bool
+) -> None:
+    monkeypatch.setattr(time, "monotonic", lambda: 100)
+    failover = Failover([A, B, C], A, WRITE, ReaderMemory())
+    for now, outcome in ((100, NOT_CONNECTED), (102, Unreachable("slow", perhaps_done=False)), (102, last)):
+        failover.time_limits(15, 0)
+        monkeypatch.setattr(time, "monotonic", lambda now=now: now)
+        answer = failover.handle(outcome)
+    if not is_asked_again:
+        assert answer is last
+        return
+    assert (answer, failover.address, failover.time_limits(15, 0)) == (None, B, (13, 15))
+    with pytest.raises(Unreachable, match=r"^a:1: refused; b:2: slower; c:3: refused$"):
+        failover.handle(Unreachable("slower", perhaps_done=False))
 
 
 @pytest.mark.parametrize("status", [400, 403, 404, 409, 500])

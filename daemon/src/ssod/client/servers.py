@@ -86,7 +86,8 @@ class _Answer(NamedTuple):
 
 class Failover:
     """The attempts of one request. They begin with `current`, and try each server once. An answer is final if the server has its
-    database, and if the reader has not seen a newer value.
+    database, and if the reader has not seen a newer value. If no server answers, those that had only the short time limit for
+    their connection share the rest of the request's time.
     """
 
     def __init__(self, addresses: list[Address], current: Address | None, request: Request[Any], memory: ReaderMemory) -> None:
@@ -99,16 +100,26 @@ class Failover:
         self._failures: list[tuple[Address | None, Response | Unreachable]] = []
         self._answers: list[_Answer] = []
         self._search_ends_at = 0.0
+        self._started = self._attempt_started = time.monotonic()
+        self._timeout = 0.0
+        self._cut_short: list[Address] = []
+        self._is_second_round = False
         self.request = request
         self.address = current
 
     def time_limits(self, timeout: float, extra_timeout: float) -> tuple[float, float]:
         """For the connection of the next attempt, and for its answer (seconds)."""
+        self._timeout, self._attempt_started = timeout, time.monotonic()
+        if self._is_second_round and not self._search_ends_at:
+            return max(FAILOVER_CONNECT_TIMEOUT, round(self._seconds_left() / (len(self._left) + 1))), timeout + extra_timeout
         if not self._search_ends_at:
             return min(timeout, FAILOVER_CONNECT_TIMEOUT) if self._left else timeout, timeout + extra_timeout
         left = self._search_ends_at - time.monotonic()
         share = max(0.01, min(left, max(MIN_SEARCH_SECONDS, left / (len(self._left) + 1))) / 2)
         return share, share
+
+    def _seconds_left(self) -> float:
+        return self._started + self._timeout - time.monotonic()
 
     def handle(self, outcome: Response | Unreachable) -> Response | None:
         """The answer to the request, or None if `request` must be sent again. Either way, the next attempt goes to `address`.
@@ -164,6 +175,8 @@ class Failover:
 
     def _fail_over(self, outcome: Response | Unreachable) -> Response | None:
         may_repeat = self.request.repeatable or _has_changed_nothing(outcome)
+        if isinstance(outcome, Unreachable) and not outcome.perhaps_done and not self._is_second_round:
+            self._plan_second_round()
         if self._left:
             self.address = self._left.pop(0)
             if may_repeat:
@@ -174,6 +187,14 @@ class Failover:
             raise outcome
         return self._summarize()
 
+    def _plan_second_round(self) -> None:
+        """Call this after a connection has failed."""
+        if self._left:
+            if self.address and time.monotonic() - self._attempt_started >= FAILOVER_CONNECT_TIMEOUT * 0.9:  # timers are not exact
+                self._cut_short.append(self.address)
+        elif self._seconds_left() > FAILOVER_CONNECT_TIMEOUT and all(isinstance(each, Unreachable) for _, each in self._failures):
+            self._left, self._is_second_round = self._cut_short, True
+
     def _summarize(self) -> Response:
         """A server's own reason says more than a failed connection."""
         errors = []
@@ -181,7 +202,7 @@ class Failover:
             if isinstance(outcome, Response):
                 return outcome
             errors.append((address or ("", 0), outcome))
-        detail = "; ".join(f"{host}:{port}: {error}" for (host, port), error in errors)
+        detail = "; ".join(f"{host}:{port}: {error}" for (host, port), error in dict(errors).items())
         raise Unreachable(detail, perhaps_done=any(error.perhaps_done for _unused, error in errors))
 
 
