@@ -45,7 +45,8 @@ class SsoModule(AnsibleModule):
         super().__init__(argument_spec=spec, supports_check_mode=True, **rules)
         trim_list_options(self.params, spec)
         self._returns = returns
-        self.api = SsodClient(self.params["socket"], self.params["caller"])
+        # Only modules that can change something have `returns`. They must not report `ok` for a change that has failed before.
+        self.api = SsodClient(self.params["socket"], self.params["caller"], needs_replica=bool(returns) and not self.check_mode)
 
     def _load_params(self) -> None:
         """Keep the values of secret dictionaries for `pop_secret_values`, and let Ansible see only their names.

@@ -104,12 +104,13 @@ class SsodClient:
     """The API of the ssod on this host. The methods get the segments of a path below /v1, and encode them for the URL.
 
     ssod identifies the caller by the Unix user that connects. This is the user of this process. To connect as another user,
-    set `caller`. Only root may do that.
+    set `caller`. Only root may do that. With `needs_replica`, a read fails if a failover of the database could lose what it shows.
     """
 
-    def __init__(self, socket_path: str = DEFAULT_SSOD_SOCKET, caller: str | None = None) -> None:
+    def __init__(self, socket_path: str = DEFAULT_SSOD_SOCKET, caller: str | None = None, *, needs_replica: bool = False) -> None:
         self._socket_path = socket_path
         self._caller = caller
+        self._needs_replica = needs_replica
 
     def get(self, *segments: str, **query: str) -> dict[str, t.Any]:
         return self._request("GET", segments, query=query)
@@ -150,6 +151,8 @@ class SsodClient:
 
     def _send(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
         headers = {"Accept": "application/json, application/problem+json"}
+        if self._needs_replica:
+            headers["Holdfast-Replicated"] = "required"
         payload = None
         if body is not None:
             headers["Content-Type"] = "application/json"

@@ -85,10 +85,10 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
 def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
     """A poller that reaches the database or not, and does not pause after a read."""
 
-    async def sync() -> object:
+    async def sync(*, is_retry: bool) -> object:
         return "the environment" if reachable else None
 
-    node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
+    node = SimpleNamespace(is_attached=False, state=SimpleNamespace(mastership=None, database_error=None, refresh_interval=0))
     ha: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=sync))
     keyring_poller: Any = SimpleNamespace(switch_if_master_changed=lambda: None)
     return DatabasePoller(ha, cast("PolicyCache", FakePolicyCache([])), keyring_poller, database, dispatcher)

@@ -12,8 +12,9 @@ import pytest
 from sqlalchemy import create_engine
 
 from ssod.core.ha.state import Mastership
-from ssod.daemon.pollers import DB_POLL_INTERVAL_LISTENING, DB_POLL_INTERVAL_MASTER, DatabasePoller
+from ssod.daemon.pollers import DB_POLL_INTERVAL_LISTENING, DB_POLL_INTERVAL_MASTER, OVERTAKEN_READ_GRACE, DatabasePoller
 from ssod.db.database import Database
+from ssod.system.clock import SystemClock
 
 pytestmark = pytest.mark.medium
 
@@ -23,9 +24,9 @@ class PollerHarness:
 
     def __init__(self, refresh_interval: float) -> None:
         self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
-        state = SimpleNamespace(database_error=None, refresh_interval=refresh_interval)
+        state = SimpleNamespace(database_error=None, refresh_interval=refresh_interval, mastership=Mastership.PASSIVE)
         self.node = SimpleNamespace(
-            is_attached=True, mastership=Mastership.PASSIVE, settings=SimpleNamespace(may_become_master=True), state=state
+            is_attached=True, clock=SystemClock(), settings=SimpleNamespace(may_become_master=True), state=state
         )
         self.retargeted = asyncio.Event()
         self.database = Database(create_engine("sqlite://"))
@@ -38,7 +39,7 @@ class PollerHarness:
         ]
         self.poller = DatabasePoller(*parts)
 
-    async def sync(self) -> str:
+    async def sync(self, *, is_retry: bool) -> str:
         end = asyncio.Event()
         self.reads.put_nowait(end)
         await end.wait()
@@ -76,7 +77,6 @@ def test_overtaken_read_closes_connections_only_if_it_waits_for_the_database(
         server, close = PollerHarness(refresh_interval=0), Mock()
         server.node.state.database_error = "it was being restored"
         monkeypatch.setattr(server.database, "close_connections", close)
-        monkeypatch.setattr(server.database, "replace_connections", lambda: None)
         with server.database.transaction():
             pass  # an ended one does not count
         with server.database.transaction() if is_in_database else nullcontext():
@@ -84,6 +84,10 @@ def test_overtaken_read_closes_connections_only_if_it_waits_for_the_database(
             await server.reads.get()
             (await server.reads.get()).set()
             await polling
+            assert not close.called  # the read may only be slow
+            has_waited = asyncio.Event()
+            asyncio.get_running_loop().call_later(OVERTAKEN_READ_GRACE, has_waited.set)
+            await has_waited.wait()
         server.database.dispose()
         assert close.called == is_in_database
 
@@ -96,7 +100,7 @@ def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> 
         polling = asyncio.create_task(server.poller.poll())
         (await server.reads.get()).set()
         await server.retargeted.wait()
-        server.node.mastership = Mastership.ACTIVE
+        server.node.state.mastership, server.node.state.last_seen = Mastership.ACTIVE, server.node.clock.now()
         await asyncio.wait_for(polling, (DB_POLL_INTERVAL_MASTER + DB_POLL_INTERVAL_LISTENING) / 2)
 
     asyncio.run(scenario())

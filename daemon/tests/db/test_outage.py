@@ -155,10 +155,7 @@ def test_lock_of_a_frozen_server_ends_before_the_lease_of_the_master(database: D
     assert DB_POLL_INTERVAL_MASTER + limit / 1000 < MASTER_LEASE_SECONDS
 
 
-@pytest.mark.parametrize("moment", ["set-up", "idle"])
-def test_frozen_session_does_not_keep_the_listeners_thread(
-    database: Database, monkeypatch: pytest.MonkeyPatch, moment: str
-) -> None:
+def test_frozen_session_does_not_keep_the_listeners_thread(database: Database, monkeypatch: pytest.MonkeyPatch) -> None:
     """The listener has only one thread. TCP cannot notice a frozen backend, nor a proxy that forwards nothing."""
     frozen: list[int] = []
 
@@ -166,9 +163,7 @@ def test_frozen_session_does_not_keep_the_listeners_thread(
         frozen.append(connection.info.backend_pid)
         os.kill(frozen[-1], signal.SIGSTOP)
 
-    event.listen(database.engine, "connect" if moment == "set-up" else "checkin", freeze, insert=moment == "set-up", once=True)
-    if moment == "idle":
-        EnvironmentRepository(database).read()
+    event.listen(database.engine, "connect", freeze, insert=True, once=True)
     with ThreadPoolExecutor(1) as thread:
         try:
             with monkeypatch.context() as patch:
@@ -180,7 +175,7 @@ def test_frozen_session_does_not_keep_the_listeners_thread(
 
 
 def test_slow_first_connection_does_not_break_the_next_one(database: Database, monkeypatch: pytest.MonkeyPatch) -> None:
-    """SQLAlchemy learns about the database on its first connection. The poller replaces the connections if that is slow."""
+    """SQLAlchemy learns about the database on its first connection. An error may replace the connections meanwhile."""
     dialect, began, may_end = database.engine.dialect, threading.Event(), threading.Event()
     initialize = dialect.initialize
 

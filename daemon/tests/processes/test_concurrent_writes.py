@@ -106,8 +106,15 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
     for request in ((f"{PATH}/db", "properties"), (f"{PATH}/db", "properties"), ("/v1/secret/data/app/db", "data")):
         status, problem = write_and_cancel(*request)
         assert (status, "a failover could lose it" in str(problem)) == (503, True), problem
+    assert m1.call("GET", f"{PATH}/db")[0] == 200
+    for name in ("db", "absent"):  # a module would report `ok` after these reads
+        with ThreadPoolExecutor(1) as pool:
+            read = pool.submit(m1.exchange, "GET", f"{PATH}/{name}", None, {"holdfast-replicated": "required"})
+            wait_for(lambda read=read: own_postgres.value(cancel) is not None and read.done(), "the read has ended")
+        assert (read.result()[0].status, b"a failover could lose it" in read.result()[1]) == (503, True)
     own_postgres.execute("ALTER SYSTEM RESET synchronous_standby_names")
     own_postgres.execute("SELECT pg_reload_conf()")
+    assert m1.exchange("GET", f"{PATH}/db", None, {"holdfast-replicated": "required"})[0].status == 200
     assert not any(m1.ok("PUT", f"{PATH}/db", {"properties": {"password": "new"}})["changes"].values())
 
 

@@ -111,10 +111,10 @@ def test_name_without_an_address_is_named_if_no_primary_is_found(hosts: Hosts, m
 
 def test_frozen_host_is_skipped(hosts: Hosts) -> None:
     """PgBouncer accepts the login, and would hold the first query for minutes. The error does not name the working standby."""
-    engine = create_database_engine(hosts.url())
+    engine = create_database_engine(hosts.url(), login_wait=2)
     hosts.first.freeze()
     try:
-        with pytest.raises(OperationalError, match=rf"port {hosts.ports[0]} failed: (connection timeout|no answer)") as refused:
+        with pytest.raises(OperationalError, match=rf"port {hosts.ports[0]} failed: no answer to the login") as refused:
             port_of_new_connection(engine)
         assert "standby" not in str(refused.value)
         hosts.second.promote()

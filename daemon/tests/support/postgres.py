@@ -16,7 +16,7 @@ import signal
 import socket
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -235,6 +235,17 @@ class Postgres:
         with psycopg.connect(host=str(self.directory), port=self.port, dbname="postgres", user=SUPERUSER) as connection:
             row = connection.execute(question).fetchone()  # type: ignore[call-overload]
             return row[0] if row else None
+
+    @contextmanager
+    def session(self) -> Iterator[Callable[[str], object]]:
+        """Like `value`, on one connection. It still works when logins do not."""
+        with psycopg.connect(host=str(self.directory), port=self.port, dbname="postgres", user=SUPERUSER, autocommit=True) as own:
+
+            def run(statement: str) -> object:
+                cursor = own.execute(statement)  # type: ignore[call-overload]
+                return cursor.fetchone()[0] if cursor.description else None
+
+            yield run
 
     def url(self) -> str:
         """The URL of a new, empty database."""

@@ -45,6 +45,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
 
     def __init__(self) -> None:
         self.calls: list[tuple[str, str, t.Any]] = []
+        self.needs_replica = False  # whether the last request had the header for that
         # A test can put a Problem or a document here, which then replaces the answer: {"GET /v1/secret": Problem(...)}.
         # A function gets the target and the body of the request, and returns one of them.
         self.overrides: dict[str, t.Any] = {}
@@ -234,6 +235,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "audit_problem": "",
             "memory_problem": "",
             "snapshot_key_problem": "",
+            "slow_database": "",
             "certificate_expires_at": "2027-11-23T12:00:00Z",
             "certificate": {
                 "key": "1e" * 32,

@@ -125,6 +125,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def answer(self) -> None:
         content = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         assert bool(content) == (self.headers.get("Content-Type") == "application/json")
+        self.server.ssod.needs_replica = "Holdfast-Replicated" in self.headers
         status, document = self.server.ssod.handle(self.command, self.path, content)
         payload = json.dumps(document).encode()
         self.send_response(status)

@@ -53,6 +53,8 @@ _NO_CONTENT = Response(b"", 204)
 _SERVER_OPTIONS_ROUTE = Route("OPTIONS", "*", lambda _: None, RouteSpec("Check the server", OPEN_TO_ANYBODY, None), read_only=True)
 
 PendingResponse = Coroutine[Any, Any, Response]
+# With this header, a read of the store fails while the database's synchronous replica lacks a change that this server has made.
+REPLICATED_HEADER = b"holdfast-replicated"
 
 
 class Target(msgspec.Struct, frozen=True):
@@ -75,7 +77,7 @@ class Exchange(msgspec.Struct, frozen=True):
 class AppContext:
     """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
     whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's synchronous
-    replica has all commits before a time of the monotonic clock.
+    replica has all commits before a time of the monotonic clock. With None, it waits only for those whose own wait was cancelled.
     """
 
     callers: CallerResolver
@@ -84,7 +86,7 @@ class AppContext:
     on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
     is_database_lost: Callable[[], bool] = lambda: False
-    confirm_commits: Callable[[float], Awaitable[None]] | None = None
+    confirm_commits: Callable[[float | None], Awaitable[None]] | None = None
 
 
 class App:
@@ -207,6 +209,8 @@ class App:
         body, request.body = bytes(request.body), bytearray()
         call = Call(caller, exchange.tracking_id)
         result = route.handler(Request(call, connection.peer, target.path, target.query, request.headers, body, self._callers))
+        if REPLICATED_HEADER in request.headers and route.reads_store:
+            return self._confirm_read(result)
         if result is None or isinstance(result, msgspec.Struct):
             return _to_response(result)
         is_long_poll = route.cancel_on_disconnect and WAIT_PARAMETER.name in target.query
@@ -221,6 +225,14 @@ class App:
         if self._confirm_commits is not None:
             await self._confirm_commits(began)
         return response
+
+    async def _confirm_read(self, result: HandlerResult | Awaitable[HandlerResult]) -> Response:
+        """The caller sends no change if it likes the answer. That includes the answer that something does not exist."""
+        try:
+            return _to_response(result) if result is None or isinstance(result, msgspec.Struct) else await _await_response(result)
+        finally:
+            if self._confirm_commits is not None:
+                await self._confirm_commits(None)
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
         return self._handle_error("", "", peer, f"{self._tracking_prefix}-{next(self._request_counter)}", error)

@@ -117,3 +117,7 @@ class Route(NamedTuple):
     def changes_store(self) -> bool:
         """Whether the request may change values or rights in the SSO database."""
         return self.is_mutating and _STORE_PATH.match(self.path) is not None
+
+    @property
+    def reads_store(self) -> bool:
+        return not self.is_mutating and _STORE_PATH.match(self.path) is not None

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TypeVar
 
+from ssod.core.ha.hints import HINT_SLOW_DATABASE
 from ssod.db.abandoned_call import AbandonableCall
 from ssod.db.database import TableLocked
 from ssod.errors import DatabaseUnavailable, SsodError
@@ -22,7 +23,7 @@ BLOCKING_CALL_TIMEOUT = 10.0
 
 
 def database_timeout_error(seconds: float) -> SsodError | OSError:
-    return DatabaseUnavailable(f"the SSO database has not answered for {seconds:g} s", next_step="look at the database host")
+    return DatabaseUnavailable(f"the SSO database has not answered for {seconds:g} s", next_step=HINT_SLOW_DATABASE)
 
 
 def disk_timeout_error(seconds: float) -> SsodError | OSError:

@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 
 from ssod.access.policy_cache import PolicyCache
 from ssod.core.ha.events import RefreshIntervalChanged
@@ -28,10 +29,12 @@ POLL_INTERVAL_DETACHED = 1.0
 DB_RECONNECT_INTERVAL_STANDBY = 0.25
 DB_RECONNECT_INTERVAL = 0.75
 # If a read of the database takes longer than this (seconds), its connection may be dead. Then begin another read on a new
-# connection, and use the answer that comes first.
+# connection, and use the answer that comes first. A database that is known to be slow gets twice its usual time.
 DB_READ_TIMEOUT = 1.5
 DB_READ_TIMEOUT_RECONNECTING = 0.5
 MAX_CONCURRENT_DB_POLLS = 4
+# If a later read has overtaken a read, the earlier one gets this much more time before its connection counts as dead (seconds).
+OVERTAKEN_READ_GRACE = 2.0
 # While DatabasePoller waits, it checks this often whether the state of this server has changed (seconds).
 NODE_STATE_CHECK_INTERVAL = 0.5
 # After this many polls in a row that have ended early and brought nothing new, KeyringPoller pauses before each further one.
@@ -66,21 +69,22 @@ class DatabasePoller:
         # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
         started = time.monotonic()
         self._keyring_poller.switch_if_master_changed()
-        while (left := started + self._interval() - time.monotonic()) > 0 and not self._dispatcher.environment_changed.is_set():
+        while (left := self._seconds_until_due(started)) > 0 and not self._dispatcher.environment_changed.is_set():
             with suppress(TimeoutError):
                 async with asyncio.timeout(min(left, NODE_STATE_CHECK_INTERVAL)):
                     await self._dispatcher.environment_changed.wait()
             self._keyring_poller.switch_if_master_changed()
 
-    def _interval(self) -> float:
-        node, interval = self._ha.node, POLL_INTERVAL_DETACHED
+    def _seconds_until_due(self, last_read_ended: float) -> float:
+        node, interval, waited = self._ha.node, POLL_INTERVAL_DETACHED, time.monotonic() - last_read_ended
         if node.is_attached:
             interval = DB_POLL_INTERVAL_LISTENING if self._dispatcher.is_listening else DB_POLL_INTERVAL_ATTACHED
-        if node.mastership is Mastership.ACTIVE:
-            interval = DB_POLL_INTERVAL_MASTER
         if node.state.database_error is not None:
             interval = DB_RECONNECT_INTERVAL_STANDBY if node.settings.may_become_master else DB_RECONNECT_INTERVAL
-        return min(interval, node.state.refresh_interval)
+        elif node.state.mastership is Mastership.ACTIVE and node.state.last_seen is not None:
+            # The lease runs from the beginning of the last confirmation, however long that took.
+            interval, waited = DB_POLL_INTERVAL_MASTER, max(waited, node.clock.monotonic() - node.state.last_seen.monotonic)
+        return min(interval, node.state.refresh_interval) - waited
 
     async def _read_database(self) -> bool:
         """Read the database, and return whether it has answered. If a read hangs, begin another one, and use the first answer."""
@@ -89,23 +93,26 @@ class DatabasePoller:
         for read in [read for read in self._reads if read.done()]:
             del self._reads[read]
             read.result()  # if the read failed with an unexpected exception, raise it here
+        times, is_retry = self._database.response_times, False
         while True:
             if len(self._reads) < MAX_CONCURRENT_DB_POLLS:
-                self._reads[asyncio.create_task(self._ha.node_sync.sync())] = time.monotonic()
-            timeout = DB_READ_TIMEOUT_RECONNECTING if lost else DB_READ_TIMEOUT
+                self._reads[asyncio.create_task(self._ha.node_sync.sync(is_retry=is_retry))] = time.monotonic()
+            timeout = max(
+                DB_READ_TIMEOUT_RECONNECTING if lost else DB_READ_TIMEOUT, 2 * (times.usual("read") + times.usual("lease"))
+            )
             done, _unused = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
             ended = {read: self._reads.pop(read) for read in done}
             answered = [started for read, started in ended.items() if read.result() is not None]
             if answered:
-                # An overtaken read may only be waiting for another server, or for the disk.
-                is_overtaken = any(started < max(answered) for started in self._reads.values())
-                if is_overtaken and self._database.has_open_transaction(before=max(answered)):
-                    # Close older connections: their reads hang, and will never get an answer.
-                    self._database.close_connections(before=max(answered))
+                if any(started < max(answered) for started in self._reads.values()):
+                    # An overtaken read may only be slow, or be waiting for another server or the disk.
+                    close = partial(self._database.close_connections_if_hanging, max(answered), older_than=max(answered))
+                    asyncio.get_running_loop().call_later(max(OVERTAKEN_READ_GRACE, timeout), close)
                 return True
             if done:
                 return False
-            self._database.replace_connections()
+            self._database.close_idle_connections()
+            is_retry = True
 
 
 class KeyringPoller:

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import time
 from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from ssod.core.audit import AuditProblem
 from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.db.environment_lock import USES_ADVISORY_LOCK_MARK
 from ssod.errors import SsodError
 from ssod.node.instance import register_daemon_instance
 from ssod.system import log
@@ -21,6 +23,10 @@ from ssod.system.clock import SystemClock
 
 # Warn if it takes longer than this (seconds) to sync the audit log to the disk. No request waits for the sync.
 AUDIT_CHECKPOINT_TIMEOUT = 5.0
+# A request waits this long for a login to the database, which then goes on in the background (seconds).
+LOGIN_WAIT_SECONDS = 2.0
+# A transaction that is this old hangs (seconds). It has had the time to wait for a lock, and for a slow commit.
+HANGING_TRANSACTION_SECONDS = 8.0
 
 
 class DaemonResources:
@@ -28,8 +34,9 @@ class DaemonResources:
 
     def __init__(self, config: Config, cleanup: AsyncExitStack) -> None:
         directory = Path(config.server.state_directory)
-        instance = register_daemon_instance(directory / "instance", os.urandom(16).hex())
-        self.database = Database(create_database_engine(config.database.url, config.database.password_file), instance)
+        instance = register_daemon_instance(directory / "instance", os.urandom(16).hex() + USES_ADVISORY_LOCK_MARK)
+        engine = create_database_engine(config.database.url, config.database.password_file, login_wait=LOGIN_WAIT_SECONDS)
+        self.database = Database(engine, instance)
         self._audit_writer = AuditWriter(
             config.audit.file, directory / "audit.anchor", _create_journal_mirror(config.audit.journal)
         )
@@ -51,8 +58,8 @@ class DaemonResources:
         self.database_executor = cleanup.enter_context(closing(executor))
 
     def _on_database_timeout(self, seconds: float) -> SsodError | OSError:
-        # Close the connections. Otherwise, their threads would stay blocked, even when the database is back.
-        self.database.close_connections()
+        # The call may only have waited for a thread. New connections would then make a slow database slower.
+        self.database.close_connections_if_hanging(time.monotonic() - HANGING_TRANSACTION_SECONDS)
         return database_timeout_error(seconds)
 
     async def checkpoint_audit_log(self) -> None:

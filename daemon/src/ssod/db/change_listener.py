@@ -27,6 +27,7 @@ from ssod.db.changes import (
 from ssod.db.database import Database
 from ssod.db.engine import skip_connection_ping
 from ssod.db.engine.connections import setup_time_limit
+from ssod.db.engine.pool import ConnectionPool
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, require_notifications
 from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY
 from ssod.db.error_advice import describe_database_error
@@ -85,18 +86,16 @@ class PostgresChangeListener:
     """Listens for PostgreSQL's notifications, on a connection that is used for nothing else."""
 
     def __init__(self, database: Database) -> None:
-        pooled = database.engine.raw_connection()
-        connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
-        self._schema: str = pooled.info[PG_SCHEMA_INFO_KEY]
+        connection: psycopg.Connection[Any]
+        connection, info = cast("ConnectionPool", database.engine.pool).open_own_connection()
+        self._schema: str = info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
         self._transaction = ""
         self._awaits_answer = False
-        is_behind_pooler = pooled.info[IS_POOLED_INFO_KEY]
-        pooled.detach()
         try:
             connection.autocommit = True
             with setup_time_limit(connection):
-                if is_behind_pooler:
+                if info[IS_POOLED_INFO_KEY]:
                     require_notifications(connection, database.engine)
                 connection.execute(_LISTEN_SQL)
         except BaseException:

@@ -19,13 +19,15 @@ from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
 from ssod.db.engine.pool import ConnectionPool
+from ssod.db.environment_lock import WRITE_LOCK_SQL
 from ssod.db.error_advice import (
     database_error_next_step,
     describe_database_error,
     find_wrong_statement_error,
     has_outdated_plan,
-    is_full,
+    is_busy,
 )
+from ssod.db.response_times import ResponseTimes
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -64,6 +66,7 @@ class Database:
             engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
         )
         self.read_only = False
+        self.response_times = ResponseTimes()
         self.rights = RightsState(StandaloneHost())
         self._subscribers: list[Callable[[TransactionChanges], object]] = []
         self._connections = DbConnectionRegistry()
@@ -75,6 +78,8 @@ class Database:
         self.newer: PeerEpoch | None = None
         # A synchronous replica has all commits before this time of the monotonic clock.
         self._confirmed_at = float("-inf")
+        # When the wait for that replica was last cancelled. Readers see the change, although a failover could lose it.
+        self.wait_cancelled_at = float("-inf")
         self._has_connected = False
         event.listen(engine, "connect", self._note_connected)
         if self.dialect_name == "postgresql":
@@ -122,6 +127,7 @@ class Database:
 
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
         self._may_be_replaced = True
+        self.response_times.record("login", connection.login_seconds)
         self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
         connection.add_notice_handler(partial(_note_cancelled_wait, record.info))
 
@@ -229,6 +235,7 @@ class Database:
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
                 if cancelled_waits:
+                    self.wait_cancelled_at = time.monotonic()
                     raise DatabaseUnavailable(
                         f"the SSO database has the change, but a failover could lose it: {cancelled_waits[0]}",
                         next_step="bring its synchronous replica back, then repeat this",
@@ -259,6 +266,11 @@ class Database:
         """Whether one that began before this time of the monotonic clock is still running."""
         return any(started < before for started in self._transaction_starts.copy().values())
 
+    def close_connections_if_hanging(self, before: float, *, older_than: float = float("inf")) -> None:
+        """Close the connections if a transaction from before this time is still running, so that its thread becomes free."""
+        if self.has_open_transaction(before):
+            self.close_connections(older_than)
+
     def _handle_failure(self, error: SQLAlchemyError) -> SsodError:
         if has_outdated_plan(error):
             self.replace_connections()  # each one has prepared its own statements
@@ -266,7 +278,7 @@ class Database:
         if (wrong_statement := find_wrong_statement_error(error)) is not None:
             return wrong_statement
         lost = isinstance(error, DBAPIError) and error.connection_invalidated  # then `_on_invalidate` has run
-        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not (lost or is_full(error)):
+        if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not (lost or is_busy(error)):
             self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
         if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
             # The database may have moved to another host, and the old host is now a standby. So make new connections from now
@@ -297,6 +309,11 @@ class Database:
     def close_spare_connections(self) -> None:
         if isinstance(pool := self.engine.pool, ConnectionPool):
             pool.close_spare_connections()
+
+    def close_idle_connections(self) -> None:
+        """They may be dead. A connection that is in use stays, because it comes back only after an answer."""
+        if isinstance(pool := self.engine.pool, ConnectionPool):
+            pool.close_idle_connections()
 
     def replace_connections(self) -> None:
         """Make new connections from now on. Connections that are in use are closed after their transaction."""
@@ -330,13 +347,7 @@ FORCE_INDEX_SCAN_SQL = "; ".join(
     f"SET LOCAL {name} = off"
     for name in ("enable_seqscan", "enable_bitmapscan", "enable_sort", "enable_hashjoin", "enable_mergejoin", "jit")
 )
-# The master confirms its mastership in the environment's row, and cannot do so while another transaction has locked this row. So
-# such a transaction may wait only this long for other locks (milliseconds).
-SHORT_LOCK_TIMEOUT = 2000
-_BEGIN_WRITE_SQL = (
-    f"BEGIN ISOLATION LEVEL READ COMMITTED; {FORCE_INDEX_SCAN_SQL}; SET LOCAL plan_cache_mode = force_generic_plan;"
-    f" SELECT FROM environment FOR UPDATE; SET LOCAL lock_timeout = {SHORT_LOCK_TIMEOUT}"
-)
+_BEGIN_WRITE_SQL = f"BEGIN ISOLATION LEVEL READ COMMITTED; {FORCE_INDEX_SCAN_SQL}; SET LOCAL plan_cache_mode = force_generic_plan; {WRITE_LOCK_SQL}"
 # Extends the time limits of db/engine. None of these commands fixes the moment that the transaction sees.
 _LONG_READ_SETUP_SQL = "SET LOCAL statement_timeout = '10min'; SET LOCAL idle_in_transaction_session_timeout = '10min'; SET LOCAL tcp_user_timeout = '1min'"
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction

@@ -5,16 +5,16 @@ All calls block, so make them outside the event loop. If the database cannot be 
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, Select, String, literal_column, select
+from sqlalchemy import Connection, select
 
 from ssod.core.ha.lease import MasterLeaseHolder, RivalMasterInstance
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import SQL_NOW_SECONDS, as_utc
-from ssod.db.database import SHORT_LOCK_TIMEOUT, Database, Repository
+from ssod.db.database import Database, Repository
+from ssod.db.environment_lock import EXCLUSIVE_LOCK_SQL, SHARED_LOCK_SQL
 from ssod.db.records import RIVAL_GONE_AFTER_SECONDS, BackupRecord, Environment, MasterKeyRecord, NextKey
 from ssod.db.signing.connection import SigningConnection
 from ssod.errors import NotMaster, StaleEpoch, VersionConflict
@@ -23,32 +23,31 @@ from ssod.errors import NotMaster, StaleEpoch, VersionConflict
 # reports about themselves.
 ENVIRONMENT_CHANGE = Change("environment")
 
-_SHORT_LOCK_TIMEOUT = literal_column(f"set_config('lock_timeout', '{SHORT_LOCK_TIMEOUT}', true)", String).label("impatient")
-
 
 def read_environment(connection: Connection) -> Environment:
     return read_environment_and_clock(connection)[0]
 
 
-def lock_and_read_environment(connection: SigningConnection, *, share: bool = False) -> Environment:
-    """Nobody can change the environment before this transaction ends. Several transactions can hold the `share` lock at once."""
-    environment, clock = read_environment_and_clock(connection, lock=True, share=share)
+def _lock(connection: Connection, *, share: bool = False) -> None:
+    if connection.dialect.name == "postgresql":
+        connection.exec_driver_sql(SHARED_LOCK_SQL if share else EXCLUSIVE_LOCK_SQL)
+
+
+def lock_and_read_environment(connection: SigningConnection) -> Environment:
+    """Nobody can change the environment before this transaction ends."""
+    _lock(connection)
+    environment, clock = read_environment_and_clock(connection)
     connection.signer.use_database_clock(clock)
     return environment
 
 
-def read_environment_and_clock(connection: Connection, *, lock: bool = False, share: bool = False) -> tuple[Environment, float]:
+def read_environment_and_clock(connection: Connection) -> tuple[Environment, float]:
     # Read the next secret of a rotation in the same statement, to save a request. Usually there is none, so use an outer join.
     join_condition = t.next_key.c.one == t.environment.c.one
     clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
     statement = select(t.environment, clock_column, *_NEXT_KEY_COLUMNS).join_from(
         t.environment, t.next_key, join_condition, isouter=True
     )
-    if lock:
-        statement = statement.with_for_update(read=share, of=t.environment)
-    if lock and connection.dialect.name == "postgresql":
-        # The outer query shortens the limit once the row is locked, and before any later statement can wait for a table.
-        statement = select(statement.subquery(), _SHORT_LOCK_TIMEOUT)
     row = connection.execute(statement).one()
     keys = connection.execute(select(t.master_key).order_by(t.master_key.c.created_at)).all()
     newest = connection.execute(
@@ -80,15 +79,17 @@ def read_environment_and_clock(connection: Connection, *, lock: bool = False, sh
     return environment, row.clock
 
 
-@cache
-def _lock_statement(dialect: str, *, share: bool) -> Select[Any]:
-    locked = select(*t.environment.c["current_key_id", "master", "epoch"]).with_for_update(read=share).subquery()
-    return select(locked, SQL_NOW_SECONDS[dialect].label("clock"), *([_SHORT_LOCK_TIMEOUT] if dialect == "postgresql" else []))
+def _lock_and_read_row(connection: Connection, *, share: bool) -> Any:
+    _lock(connection, share=share)
+    clock = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
+    return connection.execute(select(*t.environment.c["current_key_id", "master", "epoch"], clock)).one()
 
 
 def lock_environment(connection: SigningConnection, *, share: bool = False) -> bytes | None:
-    """Like `lock_and_read_environment`, but with one short statement. Returns the id of the current secret."""
-    row = connection.execute(_lock_statement(connection.dialect.name, share=share)).one()
+    """Like `lock_and_read_environment`, but returns only the id of the current secret. Several transactions can hold the
+    `share` lock at once.
+    """
+    row = _lock_and_read_row(connection, share=share)
     connection.signer.use_database_clock(row.clock)
     key_id: bytes | None = row.current_key_id
     return key_id
@@ -137,7 +138,7 @@ def require_master_with_secret(connection: SigningConnection, server: str, epoch
     """Neither the master nor the current secret changes until the transaction ends. None means any secret. Raises StaleEpoch,
     VersionConflict.
     """
-    row = connection.execute(_lock_statement(connection.dialect.name, share=True)).one()
+    row = _lock_and_read_row(connection, share=True)
     if (row.master, row.epoch) != (server, epoch):
         raise StaleEpoch(epoch, row.epoch, row.master)
     if key_id not in (None, row.current_key_id):

@@ -4,7 +4,8 @@ import sqlite3
 
 from sqlalchemy.exc import CompileError, DBAPIError, SQLAlchemyError
 
-from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK, HINT_FIX_DATABASE, HINT_RESTORE_DATABASE
+from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK, HINT_FIX_DATABASE, HINT_RESTORE_DATABASE, HINT_SLOW_DATABASE
+from ssod.db.engine.pool import LOGIN_IS_RUNNING
 from ssod.errors import SsodError
 
 
@@ -55,6 +56,7 @@ _DATABASE_ERROR_ADVICE = {
     "database or disk is full": "free space on the disk of the database",
     "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
     "readonly database": "let the user of ssod write to the SQLite file and its directory",
+    "no answer to the login": HINT_SLOW_DATABASE,
 }
 # The same for errors that can last until ssod is restarted, because it opens a SQLite file only once.
 _DB_ERROR_ADVICE_WITH_RESTART = {
@@ -84,9 +86,9 @@ def has_outdated_plan(error: SQLAlchemyError) -> bool:
     return diagnosis is not None and diagnosis.source_function == "RevalidateCachedQuery"
 
 
-def is_full(error: SQLAlchemyError) -> bool:
-    """Whether the database works, but takes no further connection."""
-    return any(each in describe_database_error(error) for each in _FULL_DATABASE_ADVICE)
+def is_busy(error: SQLAlchemyError) -> bool:
+    """Whether the database takes no further connection now, although the open ones may work."""
+    return any(each in describe_database_error(error) for each in (*_FULL_DATABASE_ADVICE, LOGIN_IS_RUNNING))
 
 
 def database_error_next_step(error: SQLAlchemyError) -> str:

@@ -9,7 +9,7 @@ from ssod.db import schema as t
 from ssod.db.changes import announce_changes
 from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
-from ssod.db.environment import ENVIRONMENT_CHANGE, lock_and_read_environment, read_environment
+from ssod.db.environment import ENVIRONMENT_CHANGE, lock_and_read_environment, require_master_of_epoch
 from ssod.errors import StaleEpoch
 
 # The address from which this server connects to the database. NULL for a unix socket or a SQLite file.
@@ -57,7 +57,7 @@ class MastershipRepository(Repository):
             is_free: ColumnElement[bool] = true()
         else:
             is_free = _sql_master_confirmed_at(epoch).is_not_distinct_from(over.confirmed_at) if over is not None else false()
-        with self._database.transaction() as connection:
+        with self._database.response_times.measure("lease"), self._database.transaction() as connection:
             now = read_database_clock(connection)
             confirmed = {"confirmed_at": now, "confirmed_epoch": epoch, "held_at": None}
             update_own = update(t.environment).where(e.epoch == epoch, e.master == server)
@@ -123,14 +123,8 @@ class MastershipRepository(Repository):
         then call `record_step_down`, which deletes the confirmation.
         """
         with self._database.transaction() as connection:
-            changed = connection.execute(
-                update(t.environment)
-                .where(t.environment.c.epoch == epoch, t.environment.c.master == server)
-                .values(master=None, epoch=epoch + 1)
-            ).rowcount
-            if changed != 1:
-                now = read_environment(connection)
-                raise StaleEpoch(epoch, now.epoch, now.master)
+            require_master_of_epoch(lock_and_read_environment(connection), server, epoch)
+            connection.execute(update(t.environment).values(master=None, epoch=epoch + 1))
             if not acts:
                 connection.execute(
                     update(t.environment)

@@ -30,14 +30,16 @@ class MasterSelfCheck(ServiceBase):
         if own := self._eligibility.keyring_serving_problems():
             return own
         node = self._node
-        if node.clock.monotonic() - node.state.since.monotonic < ATTACH_GRACE_SECONDS:
+        # While its lease had lapsed, the master has refused the other servers. That says nothing about the network.
+        if node.clock.monotonic() - max(node.state.since.monotonic, node.lease.lapsed_until) < ATTACH_GRACE_SECONDS:
             return []
         await self._node_sync.sync_if_stale(reports=True)
         now = node.clock.now().utc
         others = [each for name, each in node.view.enrolled.items() if name != node.state.server]
         running = [each for each in others if each.epoch == node.state.epoch and not is_report_stale(each.last_seen, now)]
         detached = [each for each in running if not each.attached]
-        is_reached = any(each.attached and self._followers.has_open_request(each.name) for each in others)
+        asking = [each for each in others if self._followers.has_open_request(each.name)]
+        is_reached = any(each.attached or self._followers.is_attached(each.name) for each in asking)  # a report may be late
         if not is_reached and await self._is_cause_of_detachment(detached, is_new_master=is_new_master):
             return [MASTER_UNREACHABLE_MESSAGE]
         return [MASTER_PORT_CLOSED_MESSAGE] if await self._is_port_closed(is_suspected=bool(detached)) else []

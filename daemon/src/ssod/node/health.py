@@ -264,6 +264,7 @@ class Health:
             messages.secret_age_warning(keyring, now),
             self._rotation_warning(),
             node.memory.problem,
+            node.view.response_times.describe_slowness(),
         ]
         if node.settings.is_development:
             warnings.insert(0, "this is a development server, and not for real secrets")

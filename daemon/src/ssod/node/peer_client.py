@@ -36,6 +36,8 @@ Answer = TypeVar("Answer", bound=ApiAnswer)
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
 PEER_RESPONSE_TIMEOUT = 5.0
+# A detached server has nobody else to ask, so it gives the master this long (seconds).
+ATTACH_TIMEOUT = 30.0
 # Ask this many servers at a time. With hundreds at once, the handshakes alone would take longer than a server has for its answer.
 MAX_CONCURRENT_PEER_REQUESTS = 100
 
@@ -116,7 +118,7 @@ class PeerClient:
         headers: dict[bytes | str, bytes | str] = {"content-type": "application/json"} if body is not None else {}
         if etag is not None:
             headers["if-none-match"] = etag
-        pools = self._pools
+        pools, started = self._pools, time.monotonic()
         try:
             response = await pools.request(
                 server,
@@ -136,7 +138,7 @@ class PeerClient:
                 },
             )
         except httpcore.TimeoutException:
-            raise PeerFailed(f"no answer from {server.name} ({server.address})") from None
+            raise PeerFailed(f"no answer from {server.name} ({server.address}) within {time.monotonic() - started:.0f} s") from None
         except (httpcore.NetworkError, httpcore.ProtocolError, OSError, RuntimeError, ValueError, OverflowError) as error:
             if pools is not self._pools:  # `replace_connections` closed it during this request
                 raise CertificateRenewed from None
@@ -158,7 +160,7 @@ class PeerClient:
         response = await self._request(
             master,
             f"/v1/peer/keyring?wait={wait:.0f}",
-            wait + PEER_RESPONSE_TIMEOUT,
+            wait + PEER_RESPONSE_TIMEOUT if wait else ATTACH_TIMEOUT,
             handshake=TLS_HANDSHAKE_TIMEOUT,
             etag=etag if etag else '"none"',
         )

@@ -70,6 +70,10 @@ class MasterLeaseStatus:
     confirmed_at: float | None = None  # when the database last confirmed this server's mastership, by its own clock
     # The epoch and the last confirmation of a mastership that has ended, while the database does not know that yet.
     pending_step_down: tuple[int, float | None] | None = None
+    lapsed_until = float("-inf")  # when the last confirmation that was too late arrived (monotonic seconds)
+
+    def note_lapse(self, until: float) -> None:
+        self.lapsed_until = until
 
     def set_confirmed_at(self, at: float) -> None:
         self.confirmed_at = at

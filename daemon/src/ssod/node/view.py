@@ -9,6 +9,7 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.lost_changes import LostChanges
 from ssod.core.ha.state import Instant
 from ssod.db.records import Environment, EnvironmentRead, ServerRecord
+from ssod.db.response_times import ResponseTimes
 from ssod.db.signing.state import RightsState
 from ssod.node.read_sequence import DatabaseReadOrder
 
@@ -38,10 +39,14 @@ class DatabaseView:
         self.ledger_problem: str | None = None
         self.snapshot_key_problem: str | None = None  # set if the database has a later backup than that of the key
         self.lost_changes = LostChanges()
+        self.response_times = ResponseTimes()
         # The master's last count of the values under retired secrets, by the secret that was current then.
         self._values_to_re_encrypt: dict[bytes | None, int] = {}
         self._server_reads = DatabaseReadOrder()
         self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
+
+    def use_response_times(self, times: ResponseTimes) -> None:
+        self.response_times = times
 
     def set_snapshot_key_problem(self, problem: str | None) -> None:
         self.snapshot_key_problem = problem

@@ -88,6 +88,7 @@ class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     audit_problem: str = ""
     memory_problem: str = ""
     snapshot_key_problem: str = ""
+    slow_database: str = ""
     certificate_expires_at: Time
     certificate: Certificate
     uptime_seconds: int = 0

@@ -95,6 +95,11 @@ class _NodeMetricsCollector(Collector):
             ),
         ):
             yield GaugeMetricFamily(name, text, value=float(value))
+        text = "How long the SSO database took for this step the last time, if that was within a minute."
+        response = GaugeMetricFamily("ssod_database_response_seconds", text, labels=["step"])
+        for step, seconds in node.view.response_times.latest().items():
+            response.add_metric([step], seconds)
+        yield response
         yield from _takeover_metrics(node)
         if node.keyring is not None:
             yield GaugeMetricFamily(

@@ -139,6 +139,7 @@ class StatusReporter(ServiceBase):
                 audit_problem=node.health.audit_problem.message if node.health.audit_problem is not None else "",
                 memory_problem=node.memory.problem or "",
                 snapshot_key_problem=node.view.snapshot_key_problem or "",
+                slow_database=node.view.response_times.describe_slowness() or "",
                 certificate_expires_at=format_timestamp(self._identity().expiry.at),
                 certificate=self._certificate_status(),
                 uptime_seconds=round(node.clock.monotonic() - self._started_at),

@@ -344,7 +344,7 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
         m1.database.hold = database = BlockedCall()
         slow = asyncio.create_task(m1.ha.node_sync.sync(reports=True))
         await database.wait_until_blocked()
-        await m1.ha.node_sync.sync()
+        await m1.ha.node_sync.sync(is_retry=True)
         database.release()
         await slow
         assert m1.node.view.enrolled["s1"].version == REPORT.version
@@ -371,7 +371,7 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
 
         overtaken = asyncio.create_task(read_and_check())
         await database.wait_until_blocked()
-        later = asyncio.create_task(m1.ha.node_sync.sync())
+        later = asyncio.create_task(m1.ha.node_sync.sync(is_retry=True))
         await disk.wait_until_blocked()
         database.release()
         await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early

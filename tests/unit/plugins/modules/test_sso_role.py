@@ -25,6 +25,13 @@ def test_text_is_a_list_without_the_spaces_after_its_commas(rig: Rig, text: str,
     assert rig.run("sso_role", role="sso_auditor", members=text)["role"]["members"] == members
 
 
+@pytest.mark.parametrize(("module", "check", "expected"), [("sso_role", False, True), ("sso_role", True, False), ("sso_role_info", False, False)])
+def test_only_a_real_run_needs_the_replica_for_its_ok(rig: Rig, ssod: FakeSsod, module: str, check: bool, expected: bool) -> None:
+    options = {"members": ["group:audit"]} if module == "sso_role" else {}
+    assert not rig.run(module, check=check, role="sso_auditor", **options).changed
+    assert ssod.needs_replica == expected
+
+
 def test_reordered_members_are_not_a_change(rig: Rig) -> None:
     """The same is true for a member that is given twice."""
     rig.run("sso_role", role="sso_auditor", members=["user:a", "user:b"])

@@ -108,7 +108,8 @@ def _local_server_findings(status: Status) -> Iterator[HealthFinding]:
     elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
         yield HealthFinding(Health.WARNING, server.audit_problem)
     if server.can_encrypt and server.state == "attached":  # otherwise the server's sentence has them
-        yield from (HealthFinding(Health.WARNING, each) for each in (server.memory_problem, server.snapshot_key_problem) if each)
+        warnings = (server.memory_problem, server.snapshot_key_problem, server.slow_database)
+        yield from (HealthFinding(Health.WARNING, each) for each in warnings if each)
     if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
         yield HealthFinding(Health.CRITICAL, status.rollback.sentence)
 

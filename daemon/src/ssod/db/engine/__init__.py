@@ -3,6 +3,7 @@
 The playbooks import `ssod.db.engine.create_database_engine` from an installed ssod of any release, so keep this name.
 """
 
+import math
 import os
 import re
 import sqlite3
@@ -36,7 +37,6 @@ _SESSION_KEEPALIVES = {"tcp_keepalives_idle": 5, "tcp_keepalives_interval": 2, "
 
 # The driver's time limits for a database that does not answer (seconds; milliseconds for tcp_user_timeout).
 _CONNECT_ARGS: dict[str, Any] = {
-    "connect_timeout": 2,  # libpq supports no shorter one; db/engine/primary.py notices a lost host sooner
     "tcp_user_timeout": 2000,
     "keepalives_idle": 2,
     "keepalives_interval": 1,
@@ -198,7 +198,7 @@ def _parse_database_url(url: str) -> URL:
     return make_url(address + mark + parameters)
 
 
-def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts: bool, restored: bool) -> Engine:
+def _create_postgres_engine(url: URL, password_file: str | None, login_wait: float, *, no_timeouts: bool, restored: bool) -> Engine:
     from ssod.db.engine.primary import PrimaryConnector  # do not load PostgreSQL's driver if SQLite is used
 
     timeouts = _NO_SESSION_TIMEOUTS if no_timeouts else _SESSION_TIMEOUTS
@@ -220,7 +220,7 @@ def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts:
         isolation_level="READ COMMITTED",  # the transactions of ssod need this, so do not use the database's default
     )
     event.listen(engine, "do_connect", partial(add_login_files, password_file))
-    engine.dialect.connect = PrimaryConnector(is_copy=no_timeouts and restored).connect  # type: ignore[method-assign]
+    engine.dialect.connect = PrimaryConnector(is_copy=no_timeouts and restored, wait=login_wait).connect  # type: ignore[method-assign]
     set_up = partial(_set_up_postgres_session, engine.dialect, " ".join(url_options), timeouts, restored)
     if no_timeouts:
         event.listen(engine, "connect", set_up)
@@ -233,7 +233,7 @@ def _create_postgres_engine(url: URL, password_file: str | None, *, no_timeouts:
 
 
 def create_database_engine(
-    url: str, password_file: str | None = None, *, no_timeouts: bool = False, restored: bool = False
+    url: str, password_file: str | None = None, *, no_timeouts: bool = False, restored: bool = False, login_wait: float = math.inf
 ) -> Engine:
     """Return an SQLAlchemy engine for a URL that begins with `postgresql+psycopg://` or `sqlite:///`. The engine connects at its
     first use.
@@ -241,12 +241,14 @@ def create_database_engine(
     With `no_timeouts`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of
     a copy need not name its schema. With both, the copy may still be in recovery. Raises ConfigurationRefused if the password
     cannot be read now.
+
+    A caller waits until a login succeeds or times out, but at most `login_wait` seconds. Then the login goes on in the background.
     """
     parsed = _parse_database_url(url)
     if password_file is not None:
         require_database_password(password_file)
     if parsed.get_backend_name() == "postgresql":
-        return _create_postgres_engine(parsed, password_file, no_timeouts=no_timeouts, restored=restored)
+        return _create_postgres_engine(parsed, password_file, login_wait, no_timeouts=no_timeouts, restored=restored)
     engine = create_engine(parsed, connect_args={"timeout": SQLITE_BUSY_TIMEOUT})
     _guard_against_replaced_sqlite(engine, parsed.database or "")
 

@@ -7,9 +7,15 @@ import socket
 import threading
 import time
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
+
+from sqlalchemy import Engine, event
+from sqlalchemy.exc import DBAPIError
+
+from ssod.core.ha.hints import HINT_SLOW_DATABASE
+from ssod.errors import DatabaseUnavailable
 
 # The time limit for the first statements of a session (seconds). It is longer than the database's `statement_timeout`.
 SETUP_TIMEOUT = 8.0
@@ -36,6 +42,43 @@ def setup_time_limit(connection: Any) -> Iterator[None]:
         yield
     finally:
         timer.cancel()
+
+
+@contextmanager
+def silence_limit(engine: Engine, seconds: float) -> Iterator[Callable[[], None]]:
+    """For long work on a new engine: close its connections if no statement has ended for `seconds`. TCP cannot notice a frozen
+    backend or a silent proxy. Yields a function that also counts as an answer. Raises DatabaseUnavailable.
+    """
+    opened: list[Any] = []
+    answered_at, has_ended, has_closed = time.monotonic(), threading.Event(), threading.Event()
+
+    def note_answer(*_unused: object) -> None:
+        nonlocal answered_at
+        answered_at = time.monotonic()
+
+    def watch() -> None:
+        while not has_ended.wait(answered_at + seconds - time.monotonic()):
+            if time.monotonic() >= answered_at + seconds:
+                note_answer()
+                for connection in opened:
+                    has_closed.set()
+                    _shut_down(connection)
+
+    if engine.dialect.name == "postgresql":
+        event.listen(engine, "connect", lambda connection, _record: opened.append(connection))
+        event.listen(engine, "connect", note_answer)
+        event.listen(engine, "after_cursor_execute", note_answer)
+        threading.Thread(target=watch, daemon=True).start()
+    try:
+        yield note_answer
+    except (DBAPIError, DatabaseUnavailable):
+        if has_closed.is_set():
+            raise DatabaseUnavailable(
+                f"the SSO database has not answered for {seconds:g} s", next_step=HINT_SLOW_DATABASE
+            ) from None
+        raise
+    finally:
+        has_ended.set()
 
 
 class DbConnectionRegistry:

@@ -1,8 +1,11 @@
 """The pool of connections to PostgreSQL. A database allows few, so a server keeps more only while its writes need them."""
 
 import time
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import Any
 
-from sqlalchemy.pool import ConnectionPoolEntry, QueuePool
+from sqlalchemy.pool import ConnectionPoolEntry, PoolProxiedConnection, QueuePool
 from sqlalchemy.util.queue import Empty
 
 IDLE_CONNECTIONS = 2
@@ -11,6 +14,22 @@ WRITING_CONNECTIONS = 5
 MAX_CONNECTIONS = 10
 # A server counts as writing for this long after a write (seconds).
 WRITING_SECONDS = 1.0
+# The error for a caller that has stopped waiting for a login ends with this text.
+LOGIN_IS_RUNNING = "this server keeps waiting for it"
+
+
+class _ConnectionIsFree(Exception):
+    pass
+
+
+_ASKED_POOL: ContextVar[QueuePool | None] = ContextVar("asked_pool", default=None)
+
+
+def leave_login_if_pool_has_connection() -> None:
+    """Call this while waiting for a login. If another thread has returned its connection, the caller of the pool gets that one."""
+    pool = _ASKED_POOL.get()
+    if pool is not None and pool.checkedin():
+        raise _ConnectionIsFree
 
 
 class ConnectionPool(QueuePool):
@@ -19,6 +38,23 @@ class ConnectionPool(QueuePool):
     _writes_until = float("-inf")
     _most_in_use = 0
     _is_disposed = False
+
+    def connect(self) -> PoolProxiedConnection:
+        token = _ASKED_POOL.set(self)
+        try:
+            while True:
+                with suppress(_ConnectionIsFree):
+                    return super().connect()
+        finally:
+            _ASKED_POOL.reset(token)
+
+    def open_own_connection(self) -> tuple[Any, dict[Any, Any]]:
+        """A new connection that the caller keeps, and its `info`. If logins are slow, others cannot spare one of the pool."""
+        record = self._create_connection()
+        return record.dbapi_connection, record.info
+
+    def close_idle_connections(self) -> None:
+        self._close_all_but(0)
 
     def dispose(self) -> None:
         self._is_disposed = True
@@ -48,6 +84,9 @@ class ConnectionPool(QueuePool):
                 self._dec_overflow()
 
     def _do_return_conn(self, record: ConnectionPoolEntry) -> None:
+        if record.dbapi_connection is None:  # it was lost. The next caller would wait for a login, although others may be idle
+            self._dec_overflow()
+            return
         self._most_in_use = max(self._most_in_use, self.checkedout())
         super()._do_return_conn(record)
         if self._is_disposed:  # nobody takes a connection from this pool any more

@@ -2,58 +2,149 @@
 
 libpq's `target_session_attrs` cannot do this. It believes what the server announces at the login, and PgBouncer repeats what its
 PostgreSQL announced before a failover. So ask each host with a query.
+
+Each host gets one login at a time, in the background. The login goes on when its callers have given up, and the next caller gets
+the connection. So a slow database is reached in the end, and its load does not grow with the number of callers.
 """
 
-import select
-import socket
+import threading
 import time
-import traceback
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
 from typing import Any
 
 import psycopg
 from psycopg.conninfo import conninfo_attempts
 
+from ssod.db.engine.host_login import (
+    IsStandby,
+    LoginTimedOut,
+    Parameters,
+    TimedConnection,
+    describe_failure,
+    has_ended,
+    log_in,
+    probe_port,
+)
+from ssod.db.engine.pool import LOGIN_IS_RUNNING, leave_login_if_pool_has_connection
+from ssod.db.response_times import SLOW_SECONDS
+from ssod.system.backoff import Backoff
 from ssod.system.dns_cache import shared_dns_cache
 
-# If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
-# make a new attempt after DB_PORT_PROBE_INTERVAL, and give up after DB_PORT_PROBE_TIMEOUT (seconds).
-DB_PORT_PROBE_INTERVAL = 0.4
-DB_PORT_PROBE_TIMEOUT = 1.0
-# The time limit for the first query, if the parameters have no `connect_timeout` (seconds).
-DEFAULT_FIRST_QUERY_TIMEOUT = 10
+# If a host has not finished the login after this time, ask the next one too (seconds).
+NEXT_HOST_DELAY = 1.0
+# A caller that waits for a login checks this often whether another connection has become free (seconds).
+POOL_CHECK_INTERVAL = 0.02
+# Close a new connection that nobody has taken within this time (seconds).
+UNCLAIMED_SECONDS = 5.0
+# The pauses after logins that have timed out. A refusal causes none, so that the database is used as soon as it is back.
+LOGIN_BACKOFF = Backoff(0.5, 4.0)
 
-Parameters = dict[str, Any]
+Endpoint = tuple[Any, ...]
 
 
-class _IsStandby(psycopg.OperationalError):
-    """The host works, but it is not the primary."""
+@dataclass
+class _Login:
+    """It ends with an `error`, or with a `connection`. It `is_used_up` when a caller has taken that, or when it is closed."""
+
+    attempt: Parameters = field(repr=False)
+    backoff: Backoff
+    started: float = field(default_factory=time.monotonic)
+    connection: TimedConnection | None = None
+    error: Exception | None = None
+    is_used_up: bool = False
+    was_slow: bool = False
 
 
 class PrimaryConnector:
-    """Several threads use this object at the same time. `is_copy` allows a restored copy on one host that is still in recovery."""
+    """Several threads use this object at the same time. `is_copy` allows a restored copy on one host that is still in recovery.
 
-    def __init__(self, *, is_copy: bool) -> None:
+    A caller waits for a login for `wait` seconds. The time begins again when a login succeeds, and another caller takes it.
+    """
+
+    def __init__(self, *, is_copy: bool, wait: float) -> None:
         self._is_copy = is_copy
-        self._last_primary: tuple[Any, ...] | None = None
+        self._wait = wait
+        self._last_primary: Endpoint | None = None
+        self._logins: dict[Endpoint, _Login] = {}
+        self._changed = threading.Condition()
 
     def connect(self, *arguments: Any, **parameters: Any) -> Any:
         """Like `psycopg.connect`. The error names each host that has failed. It names standbys only if all hosts are standbys."""
         may_be_standby = self._is_copy and "," not in str(parameters.get("host"))
         _use_cached_dns_addresses(parameters)
         attempts = conninfo_attempts(parameters | {"target_session_attrs": "any"})
-        errors = _unresolved_host_errors(parameters, attempts)
         # Begin with the last primary, so that a lost host does not delay every connection.
-        for attempt in sorted(attempts, key=lambda each: _endpoint(each) != self._last_primary):
-            try:
-                connection = _connect_to_host(arguments, attempt, may_be_standby=may_be_standby)
-            except psycopg.Error as error:
-                errors.append(error)
-            else:
-                self._last_primary = _endpoint(attempt)
-                return connection
-        failures = [error for error in errors if not isinstance(error, _IsStandby)] or errors
-        raise psycopg.OperationalError("; ".join(dict.fromkeys(str(error).strip().partition("\n")[0] for error in failures)))
+        waiting = sorted(attempts, key=lambda each: _endpoint(each) != self._last_primary)
+        asked: list[_Login] = []
+        deadline = 0.0
+        with self._changed:
+            while (connection := self._take_connection(asked)) is None:
+                now, have_all_failed = time.monotonic(), all(each.error for each in asked)
+                if any(each.is_used_up for each in asked):
+                    asked = [self._ask(arguments, each.attempt, may_be_standby) if each.is_used_up else each for each in asked]
+                    deadline = now + self._wait
+                elif waiting and (have_all_failed or asked[-1].error or now - asked[-1].started >= NEXT_HOST_DELAY):
+                    asked.append(self._ask(arguments, waiting.pop(0), may_be_standby))
+                    deadline = now + self._wait
+                elif have_all_failed or now >= deadline:
+                    raise _summarize(_unresolved_host_errors(parameters, attempts), asked)
+                else:
+                    leave_login_if_pool_has_connection()
+                    self._changed.wait(POOL_CHECK_INTERVAL)
+        return connection
+
+    def _take_connection(self, asked: list[_Login]) -> TimedConnection | None:
+        for login in asked:
+            if (connection := login.connection) is not None:
+                login.connection, login.is_used_up = None, True
+                self._changed.notify_all()
+                if not has_ended(connection):
+                    self._last_primary = _endpoint(login.attempt)
+                    return connection
+                connection.close()
+        return None
+
+    def _ask(self, arguments: tuple[Any, ...], attempt: Parameters, may_be_standby: bool) -> _Login:
+        """The login that is running on this host, or a new one. During a pause, the one that has timed out."""
+        last = self._logins.get(_endpoint(attempt))
+        if last is not None and not last.is_used_up and (last.error is None or time.monotonic() < last.backoff.at):
+            return last
+        login = self._logins[_endpoint(attempt)] = _Login(attempt, last.backoff if last else LOGIN_BACKOFF)
+        # PostgreSQL starts a process even for the probe. A host that is slow does not need that.
+        probes = last is None or not last.was_slow
+        threading.Thread(target=self._run, args=(login, arguments, may_be_standby, probes), name="ssod-login", daemon=True).start()
+        return login
+
+    def _run(self, login: _Login, arguments: tuple[Any, ...], may_be_standby: bool, probes: bool) -> None:
+        try:
+            if probes:
+                probe_port(login.attempt)
+            connection = log_in(arguments, login.attempt, may_be_standby=may_be_standby)
+        except Exception as error:
+            with self._changed:
+                login.error, login.was_slow = error.with_traceback(None), isinstance(error, LoginTimedOut)
+                login.backoff = login.backoff.after_failure(time.monotonic()) if login.was_slow else LOGIN_BACKOFF
+                self._changed.notify_all()
+            return
+        with self._changed:
+            login.connection, login.backoff = connection, LOGIN_BACKOFF
+            login.was_slow = connection.login_seconds >= SLOW_SECONDS["login"]
+            self._changed.notify_all()
+            if not self._changed.wait_for(lambda: login.is_used_up, UNCLAIMED_SECONDS):
+                login.connection, login.is_used_up = None, True
+                connection.close()
+
+
+def _summarize(unresolved: list[psycopg.Error], asked: list[_Login]) -> Exception:
+    errors: list[Exception] = [*unresolved]
+    for login in asked:
+        if login.error is not None and not isinstance(login.error, psycopg.Error):
+            return login.error
+        why = f"no answer to the login for {time.monotonic() - login.started:.0f} s; {LOGIN_IS_RUNNING}"
+        errors.append(login.error or psycopg.OperationalError(describe_failure(login.attempt, why)))
+    failures = [error for error in errors if not isinstance(error, IsStandby)] or errors
+    return psycopg.OperationalError("; ".join(dict.fromkeys(str(error).strip().partition("\n")[0] for error in failures)))
 
 
 def _unresolved_host_errors(parameters: Parameters, attempts: list[Parameters]) -> list[psycopg.Error]:
@@ -63,74 +154,13 @@ def _unresolved_host_errors(parameters: Parameters, attempts: list[Parameters]) 
     return [psycopg.OperationalError(f"failed to resolve host {host!r}") for host in hosts if host not in known]
 
 
-def _endpoint(attempt: Parameters) -> tuple[Any, ...]:
+def _endpoint(attempt: Parameters) -> Endpoint:
     return attempt.get("host"), attempt.get("hostaddr"), attempt.get("port")
 
 
-def _failure(attempt: Parameters, why: object) -> str:
-    return f"connection to {attempt.get('host') or attempt.get('hostaddr')} port {attempt.get('port') or 5432} failed: {why}"
-
-
-def _connect_to_host(arguments: tuple[Any, ...], attempt: Parameters, *, may_be_standby: bool) -> psycopg.Connection[Any]:
-    _probe_port(attempt)
-    try:
-        connection = psycopg.connect(*arguments, **attempt)
-    except psycopg.errors.ConnectionTimeout as error:  # the only error that does not name the host
-        # The driver leaves the unfinished connection in a reference cycle. Until the next garbage collection, it would occupy
-        # one of the database's connections.
-        traceback.clear_frames(error.__traceback__)
-        raise psycopg.OperationalError(_failure(attempt, error)) from None
-    try:
-        is_standby = _is_in_recovery(connection, float(attempt.get("connect_timeout") or 0) or DEFAULT_FIRST_QUERY_TIMEOUT)
-    except psycopg.Error as error:
-        connection.close()
-        raise psycopg.OperationalError(_failure(attempt, error)) from None
-    if is_standby and not may_be_standby:
-        connection.close()
-        raise _IsStandby(_failure(attempt, "server is in hot standby mode"))
-    return connection
-
-
-def _is_in_recovery(connection: psycopg.Connection[Any], timeout: float) -> bool:
-    """`execute` has no time limit. This query needs one, because a pooler accepts a login even if its PostgreSQL is down."""
-    pgconn, poller, deadline = connection.pgconn, select.poll(), time.monotonic() + timeout
-    poller.register(pgconn.socket, select.POLLIN)
-    pgconn.send_query(b"SELECT pg_catalog.pg_is_in_recovery()")
-    answer = None
-    while True:
-        while pgconn.is_busy():
-            if not poller.poll(max(0.0, deadline - time.monotonic()) * 1000):
-                raise psycopg.OperationalError(f"no answer to the first query within {timeout:g} s")
-            pgconn.consume_input()
-        result = pgconn.get_result()
-        if result is None:
-            return answer != b"f"
-        if result.status != psycopg.pq.ExecStatus.TUPLES_OK:
-            raise psycopg.OperationalError(result.get_error_message())
-        answer = result.get_value(0, 0)
-
-
-def _probe_port(attempt: Parameters) -> None:
-    """Before the driver connects, check that the port answers. If it does not, raise the driver's exception."""
-    if not attempt.get("hostaddr"):
-        return  # a unix socket
-    started = time.monotonic()
-    while True:
-        try:
-            socket.create_connection((attempt["hostaddr"], attempt.get("port") or 5432), timeout=DB_PORT_PROBE_INTERVAL).close()
-            return
-        except TimeoutError:
-            if time.monotonic() - started < DB_PORT_PROBE_TIMEOUT:
-                continue
-            why = f"no answer within {DB_PORT_PROBE_TIMEOUT:g} s"
-        except OSError as error:
-            why = error.strerror or str(error)
-        raise psycopg.OperationalError(_failure(attempt, why))
-
-
 def _use_cached_dns_addresses(parameters: Parameters) -> None:
-    """If a look-up of the host's name is slow, give the driver the addresses, because a look-up by the driver would exceed the
-    driver's short time limit.
+    """If a look-up of the host's name is slow, give the driver the addresses, because a look-up by the driver would delay
+    every caller.
     """
     hosts = str(parameters.get("host") or "").split(",")
     if parameters.get("hostaddr") or not all(hosts) or any(host.startswith("/") for host in hosts):

@@ -12,6 +12,7 @@ from sqlalchemy import Connection, Engine, delete, insert, inspect, text
 
 from ssod import __version__
 from ssod.db.engine import create_database_engine
+from ssod.db.engine.connections import silence_limit
 from ssod.db.schema import REVISION, master_key, tolerance
 from ssod.db.schema_version import SchemaVersion, find_schema_incompatibility, read_stored_schema_version
 from ssod.errors import DatabaseSchemaRefused
@@ -31,6 +32,8 @@ _LOCK = text(
 # the database, so that an older ssod can read it. Later migrations only add to the schema (CONTRIBUTING.md). An ssod with "0001" is
 # too old, because it does not fill all columns that "0002" requires.
 OLDEST_TOLERATED = "0002"
+# One statement may change a large table, and gets this long (seconds).
+MIGRATION_SILENCE_LIMIT = 900.0
 
 
 def _config(connection: Connection | None = None) -> Config:
@@ -52,7 +55,7 @@ def is_pending(url: str, password_file: str | None = None, *, stopped: bool = Fa
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
     engine = create_database_engine(url, password_file, restored=restored)
     try:
-        with engine.connect() as connection:
+        with silence_limit(engine, MIGRATION_SILENCE_LIMIT), engine.connect() as connection:
             return _needs_upgrade(connection, read_stored_schema_version(connection), stopped)
     finally:
         engine.dispose()
@@ -67,7 +70,8 @@ def migrate(url: str, password_file: str | None = None, *, stopped: bool = False
     """
     engine = create_database_engine(url, password_file, restored=restored)
     try:
-        return upgrade(engine, stopped=stopped)
+        with silence_limit(engine, MIGRATION_SILENCE_LIMIT):
+            return upgrade(engine, stopped=stopped)
     finally:
         engine.dispose()
 

@@ -38,6 +38,9 @@ class FollowerTracker:
     def has_open_request(self, peer: str) -> bool:
         return self._open_requests[peer] > 0
 
+    def is_attached(self, peer: str) -> bool:
+        return self._attached[peer].is_set()
+
     def idle_seconds(self, peer: str) -> float:
         """How long the server `peer` has had no request open here. 0 if it has never asked."""
         ended = self._last_request_end.get(peer)

@@ -84,7 +84,7 @@ class KeyringFetcher:
             await self._sync_ledger_if_different(master, fetched)
             problem = self._keyring_problem(master.name, fetched.keyring)
         except TimeoutError:
-            problem = f"no answer from {master.name} ({master.address})"
+            problem = f"no answer from {master.name} ({master.address}) within {timeout or 0:g} s"
         except CertificateRenewed:
             # The connection was closed during the wait. Ask again, but let the master answer at once: after a second full wait,
             # this server would count as detached.

@@ -5,6 +5,7 @@ The database names the master. core/ha/lease.py decides whether that means this 
 
 import asyncio
 from collections.abc import Callable
+from typing import NamedTuple
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.eligibility import PLAIN_SERVER_MESSAGE
@@ -17,6 +18,13 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.peer_notifier import PeerNotifier
 from ssod.node.keyring_store import KeyringStore, keyring_problems, with_database_current_key
 from ssod.node.state import Node
+from ssod.system.tasks import spawn_background_task
+
+
+class _Renewal(NamedTuple):
+    epoch: int
+    started: Instant
+    task: asyncio.Task[bool]
 
 
 class MasterLease:
@@ -39,25 +47,33 @@ class MasterLease:
         self._claim = MasterLeaseClaim.OURS
         self._named_master_at: tuple[int, float] | None = None
         self._write_lock = asyncio.Lock()
+        self._renewal: _Renewal | None = None
         self._duplicate_reported_at = float("-inf")
         self._last_warning: str | None = None
         self._resume_problems: list[str] = []
 
-    async def confirm(self, read_number: int, started: Instant) -> bool:
-        """Confirm in the database that this server acts as the master, and return whether the database accepted it. Raises
+    async def confirm(self, read_number: int, *, is_retry: bool = False) -> Instant | None:
+        """Confirm in the database that this server acts as the master. Returns the time from which the lease counts, or None if the
+        database has not accepted it. That is the time of the request, because the answer may have taken long. Raises
         DatabaseUnavailable.
 
-        The confirmation counts from `started`, the time of the request, because the answer may have taken long. `read_number` is
-        the number of the caller's read of the database. If the result of a later read was used already, this confirmation does
-        not change the server's state.
+        Callers share a confirmation that is running, because a second one would wait for its commit. With `is_retry`, that one
+        may hang, so begin another one. `read_number` is the number of the caller's read of the database. If the result of a later
+        read was used already, this confirmation does not change the server's state.
         """
-        state = self._node.state
-        if state.mastership is Mastership.PASSIVE or not await self._renew(state.epoch):
-            return False
-        latest, is_newest = self._node.state, read_number >= self._node.view.reads.last_accepted
+        node, state, renewal = self._node, self._node.state, self._renewal
+        if state.mastership is Mastership.PASSIVE:
+            return None
+        if renewal is None or renewal.task.done() or renewal.epoch != state.epoch or is_retry:
+            renewal = self._renewal = _Renewal(state.epoch, node.clock.now(), spawn_background_task(self._renew(state.epoch)))
+        if not await asyncio.shield(renewal.task):
+            return None
+        latest, is_newest = node.state, read_number >= node.view.reads.last_accepted
         if is_newest and latest.epoch == state.epoch and latest.mastership is not Mastership.PASSIVE:
-            self._node.apply_event(DatabaseRead(state.server, state.epoch, started))
-        return True
+            if node.mastership is Mastership.UNCONFIRMED:
+                node.lease.note_lapse(node.clock.monotonic())
+            node.apply_event(DatabaseRead(state.server, state.epoch, renewal.started))
+        return renewal.started
 
     async def _renew(self, epoch: int, previous_holder: MasterLeaseHolder | None = None) -> bool:
         node = self._node

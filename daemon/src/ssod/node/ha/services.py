@@ -40,6 +40,7 @@ class HaServices:
         executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
         self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
         ports.database.use_rights(node.rights)
+        node.view.use_response_times(ports.database.response_times)
         ports.database.restrict_to(ledger_store.own_environments)
         self.mastership_repository, self.sync_repository = MastershipRepository(ports.database), SyncRepository(ports.database)
         self.servers = ServerRepository(ports.database)

@@ -58,18 +58,19 @@ class DatabaseSync:
             read = self._shared_reads[reports] = asyncio.create_task(self.sync(reports=reports))
         await asyncio.shield(read)
 
-    async def sync(self, *, reports: bool = False) -> Environment | None:
+    async def sync(self, *, reports: bool = False, is_retry: bool = False) -> Environment | None:
         """Read the database, and apply what it says to this server. Returns None if the database cannot be reached. Reads the list
         of servers only if it has changed. With `reports`, always reads this list, with the last report of each server.
+        `is_retry` says that an earlier call hangs.
         """
         node, view = self._node, self._node.view
         number = view.reads.number_next_read()
         started, ledger_before, basis = node.clock.now(), node.ledger, view.roster_basis()
         node.step_down_if_unmandated()
         node.keyring_holder.drop_if_expired()
-        confirmed = False
+        confirmed = None
         try:
-            confirmed = await self._lease.confirm(number, started)
+            confirmed = await self._lease.confirm(number, is_retry=is_retry)
             read = await self._read_database(None if reports else view.known_roster())
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
@@ -94,7 +95,7 @@ class DatabaseSync:
             return view.environment
         with self._applying.track():
             try:
-                must_prepare = await self._apply_read(read, started, ledger_before)
+                must_prepare = await self._apply_read(read, started, confirmed, ledger_before)
             except DatabaseUnavailable as error:  # a write has failed, such as the first confirmation of a master
                 node.record_database_error(error)
                 must_prepare = False
@@ -124,9 +125,9 @@ class DatabaseSync:
         if await self._database_check.check_if_in_doubt():
             await self.sync()
 
-    async def _apply_read(self, read: EnvironmentRead, started: Instant, ledger_before: Ledger) -> bool:
-        """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
-        the master, and must first ask the others what they have seen.
+    async def _apply_read(self, read: EnvironmentRead, started: Instant, confirmed: Instant | None, ledger_before: Ledger) -> bool:
+        """Apply a read of the database. `confirmed` is the beginning of the master's lease. `ledger_before` is the ledger from
+        before that read. Returns whether this server is to be the master, and must first ask the others what they have seen.
         """
         node, environment = self._node, read.environment
         node.view.set_environment(environment, started.monotonic, node.clock.monotonic())
@@ -134,7 +135,7 @@ class DatabaseSync:
         duplicate = await self._lease.find_duplicate_instance(environment)
         if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
             node.apply_event(HigherEpochInLedger(ledger_before.master, ledger_before.epoch))
-        effect = node.apply_event(DatabaseRead(environment.master, environment.epoch, started, duplicate))
+        effect = node.apply_event(DatabaseRead(environment.master, environment.epoch, confirmed or started, duplicate))
         self._keyring_store.drop_if_other_environment(environment)
         if await self._ledger_sync.apply_read(read, ledger_before):
             await self._heartbeat.force_report()  # this also records the server's certificate, which the database may have lost too
