@@ -14,10 +14,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the server can be added
       ansible.builtin.include_role:
@@ -29,7 +26,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the database's host allows pipelining
       holdfast.sso.server_info:
@@ -47,7 +44,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Reset a host that was removed before
       ansible.builtin.include_role:
@@ -64,7 +61,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check that the server holds the master secret
       ansible.builtin.include_role:

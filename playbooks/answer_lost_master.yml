@@ -13,11 +13,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    # Wait for a dead host only once, and for at most three seconds.
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: React to a lost master
       ansible.builtin.include_role:

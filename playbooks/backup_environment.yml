@@ -14,8 +14,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Continue without hosts that do not answer
       ansible.builtin.import_role:
@@ -42,7 +41,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Back up the master secret
       block:
@@ -63,7 +62,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the host allows pipelining
       holdfast.sso.server_info:

@@ -12,8 +12,7 @@
   hosts: "{{ sso_target if sso_target | default('') in groups['all'] else 'localhost' }}"
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Refuse a group as the target, and variables that YAML has changed
       holdfast.sso.role_variables:

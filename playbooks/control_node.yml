@@ -14,11 +14,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    # Wait for a dead host only once, and for at most three seconds.
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Refuse a control node without the environment's files
       ansible.builtin.include_role:

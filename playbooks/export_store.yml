@@ -12,8 +12,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Find the servers that answer
       ansible.builtin.include_role:

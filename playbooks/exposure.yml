@@ -13,11 +13,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    # Wait for a dead host for at most three seconds.
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: List what the principal may read, and has read
       ansible.builtin.include_role:

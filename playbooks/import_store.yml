@@ -13,8 +13,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Refuse to continue while another run changes the environment
       ansible.builtin.import_role:

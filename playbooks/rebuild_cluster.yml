@@ -13,8 +13,8 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
+  vars: &variables
     _sso_lost_members: &lost "{{ sso_lost_members | holdfast.sso.as_list }}"
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
@@ -28,7 +28,8 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Give up the old cluster
       ansible.builtin.include_role:
@@ -47,7 +48,8 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Block the lost members in the SSO database
       ansible.builtin.include_role:
@@ -59,7 +61,8 @@
   hosts: sso_servers
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Report
       ansible.builtin.include_role:

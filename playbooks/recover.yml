@@ -17,8 +17,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the host allows pipelining
       holdfast.sso.server_info:
@@ -35,7 +34,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Run an SSO database
       ansible.builtin.include_role:
@@ -48,7 +47,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Install ssod
       ansible.builtin.include_role:
@@ -62,7 +61,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Recover the SSO database
       ansible.builtin.include_role:
@@ -76,7 +75,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Read what was recovered
       ansible.builtin.include_role:
@@ -98,7 +97,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Give the servers their master, the master secret and a new backup
       ansible.builtin.include_role:

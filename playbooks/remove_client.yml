@@ -13,11 +13,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    # Wait for a dead host only once, and for at most three seconds.
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     # Nothing that the client does may prevent its revocation.
     - name: Read the certificate of the client
@@ -26,7 +22,7 @@
         tasks_from: read_certificate
       ignore_errors: true  # noqa: ignore-errors
       ignore_unreachable: true
-      timeout: 30
+      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
 
 - name: Make all servers refuse the client
   hosts: sso_servers
@@ -34,7 +30,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Refuse to continue while another run changes the environment
       ansible.builtin.include_role:
@@ -52,7 +48,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Stop the deliveries on the client
       ansible.builtin.include_role:
@@ -65,7 +61,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: List what the client may read, and has read
       block:

@@ -15,11 +15,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    # Wait for a dead host only once, and for at most three seconds.
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Remove the server
       ansible.builtin.include_role:
@@ -32,7 +28,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Leave out the hosts without a database, and those that are not members of the database cluster
       ansible.builtin.meta: end_host
@@ -63,7 +59,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Wipe the removed server
       ansible.builtin.include_role:

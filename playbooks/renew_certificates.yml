@@ -12,10 +12,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the database's host allows pipelining
       holdfast.sso.server_info:
@@ -32,7 +29,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the server allows pipelining
       holdfast.sso.server_info:
@@ -48,13 +45,15 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether this host answers, and whether it allows pipelining
       holdfast.sso.server_info:
         may_be_down: true  # the servers work without Prometheus
       register: __sso_watching
       failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
+      vars:
+        _sso_host_is: optional
 
     - name: Renew the certificate of Prometheus
       ansible.builtin.include_role:
@@ -67,7 +66,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Renew the certificate of this client
       ansible.builtin.include_role:

@@ -12,8 +12,8 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
+  vars: &variables
     _sso_is_restoring: true
   tasks:
     - name: Refuse a restore that cannot work, and open the snapshot
@@ -27,7 +27,8 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Run an SSO database
       ansible.builtin.include_role:
@@ -39,7 +40,8 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Fill the SSO database
       ansible.builtin.include_role:
@@ -52,7 +54,8 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Give the environment a master, and repair the database
       ansible.builtin.include_role:
@@ -74,7 +77,8 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Run the SSO servers
       ansible.builtin.include_role:
@@ -89,7 +93,8 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
+  vars: *variables
   tasks:
     - name: Test every server, and report
       ansible.builtin.include_role:

@@ -12,10 +12,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Refuse to continue while another run changes the environment
       ansible.builtin.import_role:

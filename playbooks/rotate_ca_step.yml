@@ -12,10 +12,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the CA's rollover continues
       ansible.builtin.include_role:
@@ -28,7 +25,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether the database's host allows pipelining
       holdfast.sso.server_info:
@@ -48,7 +45,7 @@
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Apply the step to every server
       ansible.builtin.include_role:
@@ -61,13 +58,15 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check whether this host answers, and whether it allows pipelining
       holdfast.sso.server_info:
         may_be_down: true  # the servers work without Prometheus
       register: __sso_watching
       failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
+      vars:
+        _sso_host_is: optional
 
     - name: Apply the step to Prometheus
       ansible.builtin.include_role:
@@ -82,7 +81,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Apply the step to this client
       ansible.builtin.include_role:

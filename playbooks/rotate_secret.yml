@@ -13,8 +13,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Rotate the master secret
       ansible.builtin.include_role:

@@ -13,8 +13,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
+  vars_files: vars/connection.yml
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
       ansible.builtin.include_role:
@@ -32,7 +31,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Plan the members of the cluster
       ansible.builtin.include_role:
@@ -48,7 +47,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Run the quorum device
       ansible.builtin.include_role:
@@ -60,7 +59,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Form the cluster
       ansible.builtin.include_role:
@@ -74,7 +73,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Run the SSO database
       ansible.builtin.include_role:
@@ -86,7 +85,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Give a rebuilt cluster its master
       ansible.builtin.include_role:
@@ -98,7 +97,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Run the SSO servers
       ansible.builtin.import_role:
@@ -112,7 +111,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Let the cluster choose the master
       ansible.builtin.include_role:
@@ -124,7 +123,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Repair the database of a rebuilt cluster, and remove the lost members
       ansible.builtin.include_role:
@@ -154,7 +153,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Leave out the hosts without Prometheus
       ansible.builtin.meta: end_host
@@ -169,7 +168,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Set the client up, and deliver secrets
       ansible.builtin.include_role:
@@ -184,7 +183,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Collect what you must know
       ansible.builtin.import_role:
@@ -212,7 +211,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Check that every member could take over
       ansible.builtin.include_role:

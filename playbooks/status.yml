@@ -10,10 +10,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: &fast
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: vars/connection.yml
   tasks:
     - name: Read the state of the servers
       ansible.builtin.include_role:
@@ -40,7 +37,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars: *fast
+  vars_files: vars/connection.yml
   tasks:
     - name: Read the state of the deliveries
       ansible.builtin.include_role:

@@ -7,10 +7,7 @@
   become: true
   strategy: linear
   gather_facts: false
-  vars:
-    ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
+  vars_files: ../vars/connection.yml
   tasks:
     - name: Report, and with sso_strict, fail if something needs attention
       ansible.builtin.include_role:

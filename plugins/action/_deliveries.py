@@ -23,6 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._login import ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
@@ -74,7 +75,7 @@ class ActionModule(DeliveryAction):
 
     def _read(self, task_vars: dict[str, t.Any]) -> Result:
         try:
-            host = self.read_host()
+            host = ask_patiently(self, self.read_host, task_vars)
         except AnsibleConnectionFailure as error:
             return {"changed": False, "reachable": False, "msg": str(error)}
         config, wanted = host.read(CONFIG_FILE), self._make_config(host, task_vars)

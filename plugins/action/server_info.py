@@ -13,11 +13,13 @@ down.
 
 from __future__ import annotations
 
+import time
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._login import MODULE_SECONDS, ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import can_switch_pipelining_off
 
 
@@ -33,18 +35,26 @@ def add_start_failure_cause(result: dict[str, t.Any]) -> dict[str, t.Any]:
     return {**result, "msg": f"{result.get('msg', 'the module did not start')}: {cause}"} if module_failed_to_start(result) and cause else result
 
 
+def add_slowness_warning(result: dict[str, t.Any], seconds: float) -> dict[str, t.Any]:
+    """A result with `everywhere` or `host` includes the wait for other hosts, so its time says nothing about this server."""
+    if seconds < MODULE_SECONDS or "server" not in result or result.get("everywhere") or "host" in result:
+        return result
+    return {**result, "warnings": [*result.get("warnings", ()), f"{result['server']['name']} is slow: it has answered after {seconds:.0f} s"]}
+
+
 class ActionModule(ActionBase):
     """Has the same options and results as the module."""
 
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
+        began = time.monotonic()
         try:
-            return self._run_module(task_vars)
+            result = ask_patiently(self, lambda: self._run_module(task_vars), task_vars)
         except AnsibleConnectionFailure as error:
             if not boolean(self._task.args.get("may_be_down", False), strict=False):
                 raise
-            advice = " If sudo is only slow, add -e ansible_ssh_timeout=30" if "waiting for privilege escalation" in str(error) else ""
-            return {"changed": False, "reachable": False, "msg": f"{error}{advice}"}
+            return {"changed": False, "reachable": False, "msg": str(error)}
+        return add_slowness_warning(result, time.monotonic() - began)
 
     def _run_module(self, task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
         if not can_switch_pipelining_off(self._connection):

@@ -10,6 +10,7 @@ import shlex
 import typing as t
 
 from ansible.errors import AnsibleActionFail
+from ansible_collections.holdfast.sso.plugins.plugin_utils._login import ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
 
 SPEC = {"paths": {"type": "list", "elements": "str", "required": True}}
@@ -42,7 +43,7 @@ class ActionModule(ShellAction):
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         had_pipelining = self._connection.is_pipelining_enabled()
         try:
-            files = self.run_first_script(make_script(options["paths"]))
+            files = ask_patiently(self, lambda: self.run_first_script(make_script(options["paths"])), task_vars)
         except AnsibleActionFail as error:
             return {"failed": True, "rc": 1, "msg": error.message}
         result = {"changed": False, "rc": 0, "stdout": files.rstrip("\n"), "stdout_lines": files.splitlines()}

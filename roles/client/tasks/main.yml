@@ -18,6 +18,8 @@
 # A client that needs no change is asked three times: for its state, for its certificate, and for its deliveries.
 - name: Read the state of this host
   ansible.builtin.import_tasks: probe.yml
+  vars:
+    _sso_host_is: wanted
 
 - name: Refuse what cannot work
   ansible.builtin.import_tasks: preflight.yml

@@ -6,6 +6,7 @@
       listed: ["{{ _sso_client_config }}", /etc/ssoctl/tls, /etc/ssod/ssod.toml]
     distribution: "{{ sso_distribution | default('') }}"
     may_be_down: true
-  timeout: 30  # ssh may still have a connection to a host that has lost its power
+  # ssh may still have a connection to a host that has lost its power
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   ignore_errors: true  # the time limit above would otherwise fail the host
   register: __sso_client_probe

@@ -1,6 +1,8 @@
 ---
 - name: Check whether this host answers
   ansible.builtin.import_tasks: probe.yml
+  vars:
+    _sso_host_is: optional
 
 - name: Read the certificate of the client
   holdfast.sso.tls_files:

@@ -2,6 +2,8 @@
 # Updates only the certificate and the CAs of a client that site.yml has set up.
 - name: Check whether this host answers
   ansible.builtin.import_tasks: probe.yml
+  vars:
+    _sso_host_is: optional
 
 - name: Name a client that keeps its old certificate and CA
   holdfast.sso.refuse:

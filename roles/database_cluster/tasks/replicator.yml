@@ -5,7 +5,8 @@
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"
   environment:
     PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }}"
-  timeout: 120  # a write waits for the standbys
+  # a write waits for the standbys
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
   register: __sso_replicator
   check_mode: false
   # The output lists what was changed, or in check mode, what would be.

@@ -7,4 +7,5 @@
     name: holdfast.sso.database
     tasks_from: sso_database
     apply:
-      timeout: 300  # a write waits for the standbys
+      # a write waits for the standbys
+      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=300) }}"

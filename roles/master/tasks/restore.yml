@@ -5,6 +5,8 @@
 
 - name: Ask every server for its state
   ansible.builtin.import_tasks: gather_state.yml
+  vars:
+    _sso_asked_server_is: "{{ 'needed' if inventory_hostname == sso_restore_host | default('') else 'optional' }}"
 
 - name: Choose the backup
   ansible.builtin.import_tasks: restore/choose_backup.yml

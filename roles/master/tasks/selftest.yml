@@ -7,7 +7,7 @@
   become: true
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
-  timeout: 30
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_candidate, hostvars=hostvars) }}"
   register: __sso_proof
   failed_when: false  # the report shows all servers, and then fails if one of them failed
   when: not ansible_check_mode

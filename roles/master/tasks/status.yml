@@ -11,9 +11,11 @@
   loop_control:
     break_when: __sso_cluster_status.member.resources is defined and __sso_cluster_status.member.is_quorate and __sso_cluster_status.member.has_resources
   run_once: true
-  timeout: 60
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   failed_when: false  # the next task reports it
   register: __sso_cluster_status
+  vars:
+    _sso_host_is: optional
 
 - name: Record the state of the servers for the report
   ansible.builtin.set_fact:

@@ -5,10 +5,12 @@
     may_be_down: true
     caller: "{{ sso_operator if 'sso_servers' in group_names else omit }}"
   become: true
-  timeout: 30
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   ignore_errors: true  # the time limit above would otherwise fail the host
   failed_when: false  # tasks/report.yml reports it, and only servers have an ssod
   register: __sso_health
+  vars:
+    _sso_host_is: optional
 
 - name: Ask the master for the progress of a rotation
   holdfast.sso.master_secret_info:

@@ -34,7 +34,7 @@
   delegate_facts: true
   ignore_unreachable: true
   ignore_errors: true  # the next task reports this, with an explanation
-  timeout: 60
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   register: __sso_monitoring_addresses
 
 - name: Refuse monitoring that cannot work, and list every reason

@@ -9,9 +9,12 @@
     loop_var: _sso_password_host
     break_when: "'_password.server_problem' | holdfast.sso._decide(result=__sso_password_servers) is falsy"
   vars:
-    ansible_ssh_timeout: 3
-    ansible_timeout: 3
-  timeout: 30
+    # A team's playbook may run this role, without playbooks/vars/connection.yml.
+    ansible_ssh_timeout: >-
+      {{ '_login.ssh_timeout' | holdfast.sso._decide(
+           host_is='optional' if groups['sso_servers'] | length > 1 else 'needed', host=inventory_hostname, short_name=inventory_hostname_short,
+           hostvars=hostvars) }}
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_password_host, hostvars=hostvars) }}"
   failed_when: false  # the next task reports it
   register: __sso_password_servers
 

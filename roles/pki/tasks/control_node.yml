@@ -12,9 +12,12 @@
     paths: "{{ _sso_files_to_compare }}"
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
-  timeout: 60  # a busy control node is slow to ask many hosts
+  # a busy control node is slow to ask many hosts
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   register: __sso_found
   failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop
+  vars:
+    _sso_host_is: "{{ 'optional' if ansible_play_hosts_all | length > 1 else 'needed' }}"
 
 - name: Read what else this run must know
   vars:

@@ -7,12 +7,13 @@
       holdfast.sso.tls_files:
         paths: "{{ _sso_files_to_compare }}"
       vars:
+        _sso_host_is: optional
         _sso_trusting_host: "{{ item }}"
       loop: "{{ _sso_asked_hosts }}"
       delegate_to: "{{ item }}"
       ignore_unreachable: true
       ignore_errors: true  # otherwise a dead host would end the play
-      timeout: 30
+      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars) }}"
       register: __sso_sampled
       failed_when: false  # a host that cannot be read does not count
 

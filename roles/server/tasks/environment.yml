@@ -6,6 +6,8 @@
     distribution: "{{ sso_distribution }}"
     ports: "{{ _sso_own_ports }}"
   register: __sso_info
+  vars:
+    _sso_host_is: "{{ 'wanted' if ansible_play_hosts_all | length > 1 else 'needed' }}"
 
 # With --limit, all hosts of the run may be new, although the environment exists.
 - name: Ask the hosts that this run leaves out, unless a server has found its environment in the SSO database
@@ -16,6 +18,7 @@
   loop_control:
     break_when: "'ledger' in __sso_others.host.parts | default([]) and item not in groups['sso_database'] | default([])"
   vars:
+    _sso_host_is: wanted
     _sso_found_parts: "{{ _sso_infos.values() | map(attribute='host.parts', default=[]) | flatten }}"
     _sso_other_hosts: >-
       {{ ['sso_database', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_servers'] | select('in', groups) | map('extract', groups) | flatten

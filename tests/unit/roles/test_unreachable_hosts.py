@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-FILES = sorted([*ROOT.glob("roles/*/tasks/**/*.yml"), *ROOT.glob("playbooks/**/*.yml")])
+FILES = sorted([*ROOT.glob("roles/*/tasks/**/*.yml"), *ROOT.glob("playbooks/*.yml"), *ROOT.glob("playbooks/guard/**/*.yml")])
 
 
 def tasks_in(part: t.Any) -> t.Iterator[dict[str, t.Any]]:

@@ -9,7 +9,7 @@
   become: true
   delegate_to: "{{ _sso_candidate or inventory_hostname }}"  # Ansible reports an empty name even if it skips the task
   run_once: true
-  timeout: 30
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
   failed_when: false  # a later task reports this together with all other reasons
   register: __sso_candidate_look
   when: _sso_candidate in groups['sso_servers']
@@ -21,7 +21,7 @@
   become: true
   delegate_to: "{{ _sso_candidate or inventory_hostname }}"
   run_once: true
-  timeout: 30
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
   failed_when: false  # then the master counts as lost
   register: __sso_candidate_peers
   when:

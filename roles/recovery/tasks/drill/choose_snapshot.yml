@@ -13,6 +13,8 @@
     break_when: (__sso_asked.server | default({})).mastership | default('') == 'active'
   register: __sso_asked
   failed_when: false  # a drill of a dump or of a file needs no server
+  vars:
+    _sso_host_is: wanted
 
 - name: List the snapshots, to find the place of this one
   ansible.builtin.command:

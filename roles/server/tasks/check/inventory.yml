@@ -16,10 +16,12 @@
     label: "{{ _sso_source_host.host }}"
     break_when: __sso_address_proofs.problems | default([]) is truthy
   run_once: true
-  timeout: 120
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_source_host.host, hostvars=hostvars, at_least=120) }}"
   register: __sso_address_proofs
   # One broken client must not stop a fleet. It tests the address again before it uses it.
   failed_when: __sso_address_proofs is failed and _sso_source_host.host in groups['sso_servers']
+  vars:
+    _sso_host_is: wanted
 
 - name: Refuse an inventory that contradicts itself, the hosts or the SSO database
   holdfast.sso.refuse:

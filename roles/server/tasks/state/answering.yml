@@ -6,6 +6,8 @@
   ignore_errors: true  # otherwise any_errors_fatal would count a host that does not answer as an error
   failed_when: false  # the state of ssod does not matter here
   register: __sso_answering
+  vars:
+    _sso_host_is: wanted
 
 - name: Refuse to continue if no host answers
   holdfast.sso.refuse:

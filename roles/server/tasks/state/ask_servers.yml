@@ -7,8 +7,12 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # servers that do not answer are named, and later tasks leave them out
-  timeout: 15
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_info
+  vars:
+    _sso_host_is: >-
+      {{ 'needed' if ansible_play_hosts_all | length == 1 or inventory_hostname in [sso_new_server | default(''), sso_store_host | default('')]
+         else 'optional' }}
 
 - name: Decide which server receives the changes
   ansible.builtin.set_fact:
