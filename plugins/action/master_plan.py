@@ -39,6 +39,7 @@ SPEC: dict[str, t.Any] = {
     "is_cluster": {"type": "bool", "default": False},
     "must_be_master": {"type": "bool", "default": False},
     "silent": {"type": "dict", "default": {}},
+    "attached": {"type": "list", "elements": "str", "default": []},
     "configured": {"type": "list", "elements": "str", "default": []},
     "backup_files": {"type": "list", "elements": "str", "default": []},
     "predicted_snapshots": {"type": "bool"},
@@ -49,7 +50,10 @@ SPEC: dict[str, t.Any] = {
     "control_node": {"type": "dict", "default": {}},
     "caller": {"type": "str"},
 }
-RUN_OPTIONS = ("purpose", "environment", "first_master", "is_cluster", "must_be_master", "silent", "configured", "predicted_snapshots", "backup_files")
+RUN_OPTIONS = (
+    *("purpose", "environment", "first_master", "is_cluster", "must_be_master"),
+    *("silent", "attached", "configured", "predicted_snapshots", "backup_files"),
+)
 # Each purpose is judged as this playbook, unless it is a step of an incident. No rotation works without its backup.
 PLAYBOOKS = {"site": "site", "backup": "backup_secret", "rotate": "rotate_secret", "passphrase": "change_passphrase"}
 REFUSED_STEPS = {

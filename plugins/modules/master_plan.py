@@ -44,6 +44,11 @@ options:
     description: The servers of the play that did not answer at the start of the run, each with the reason.
     type: dict
     default: {}
+  attached:
+    description: The servers that were attached to another server as their master at the start of the run.
+    type: list
+    elements: str
+    default: []
   backup_files:
     description: What the servers have said about the file of the recorded backup, as C(backup_file) in their status.
     type: list

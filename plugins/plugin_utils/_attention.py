@@ -85,7 +85,7 @@ def _inventory_concerns(master: str, info: Fields, groups: Groups, variables: Fi
     yield from (f"{host} is not enrolled: run site.yml to add it. If it was removed, take it out of the inventory" for host in sorted(listed - enrolled))
     yield from (f"{host} is enrolled, but not in the inventory: add it, or run remove_server.yml" for host in sorted(enrolled - listed))
     if not may_become_master(master, groups, variables):
-        yield f"{master} is the master, but a plain server in the inventory: correct its group or its sso_may_become_master, or promote another server"
+        yield f"{master} is the master, but a plain server in the inventory: correct its group or its sso_may_become_master"
 
 
 def _environment_concerns(info: Fields) -> t.Iterator[str]:

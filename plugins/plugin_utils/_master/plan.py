@@ -11,6 +11,8 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import advise
+
 Fields = t.Mapping[str, t.Any]
 # A master that is not part of the run counts as active for this long after its last confirmation in the database.
 MAX_UNCONFIRMED_SECONDS = 15
@@ -30,6 +32,7 @@ class MasterRun:
     remaining_hosts: t.Sequence[str]
     first_master: str
     silent: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
+    attached: t.Sequence[str] = ()
     configured: t.Sequence[str] = ()
     is_cluster: bool = False
     must_be_master: bool = False
@@ -180,22 +183,20 @@ def _missing_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[st
 def _present_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[str]:
     master = environment["master"]
     if master not in run.servers:
-        yield (
-            f"the master is {master}, which is not in group sso_servers: add it there (if you named a file with -i, name its folder), or make"
-            " another server the master with promote_master.yml -e sso_new_master=HOST"
-        )
+        otherwise = "" if run.attached else ", or make another server the master with promote_master.yml -e sso_new_master=HOST"
+        yield f"the master is {master}, which is not in group sso_servers: add it there (if you named a file with -i, name its folder){otherwise}"
     elif run.must_be_master and master != run.asked:
         yield f"the master has moved from {run.asked} to {master} during this run: run this again"
     elif run.purpose != "site" and master in run.silent:
         yield (
-            f"{master} is the master and does not answer ({run.silent[master].strip() or 'no reason is known'}): bring it"
-            " back, or make another server the master (promote_master.yml -e sso_new_master=HOST), then run this again"
+            f"{master} is the master and does not answer ({run.silent[master].strip() or 'no reason is known'}):"
+            f" {advise(attached=run.attached)}, then run this again"
         )
     # If the master is part of the run and does not answer, the other hosts continue, and the end of site.yml names the master.
     elif run.purpose == "site" and master not in run.play_hosts and (environment.get("master_confirmed_seconds") or 0) >= MAX_UNCONFIRMED_SECONDS:
         yield (
-            f"the hosts of this run are configured, but the master {master} is not active. When it is back, or after promote_master.yml"
-            " -e sso_new_master=HOST, run site.yml to check that the hosts have the master secret"
+            f"the hosts of this run are configured, but the master {master} is not active: {advise(attached=run.attached)}."
+            " Then run site.yml to check that the hosts have the master secret"
         )
 
 

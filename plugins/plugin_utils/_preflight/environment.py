@@ -17,6 +17,7 @@ import functools
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import inventory_group_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import list_attached
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE, Survey, new_environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
@@ -173,7 +174,8 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
             f"remove_server.yml -e sso_removed_server={unknown[0]} -e sso_rotate=yes"
         )
     if env.master in unknown:
-        yield f"{env.master} is the master, and not in group sso_servers: add it there, or promote another server (promote_master.yml -e sso_new_master=HOST)"
+        otherwise = "" if list_attached(infos=env.server_infos) else ", or promote another server (promote_master.yml -e sso_new_master=HOST)"
+        yield f"{env.master} is the master, and not in group sso_servers: add it there{otherwise}"
 
 
 def _silent_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:

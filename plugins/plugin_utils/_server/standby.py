@@ -15,6 +15,7 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import advise, list_attached
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights import can_sign
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, ServerInfo, ServerInfos
@@ -39,8 +40,7 @@ def reason_to_keep(server: Server) -> str:
     if status.get("master") == name:
         return (
             f"{name} is the master, but the inventory lists it as a plain server. It keeps what a master needs. Correct the inventory: put"
-            f" {name} into group sso_standbys, without sso_may_become_master: false. Or promote another server (promote_master.yml"
-            " -e sso_new_master=HOST), and run site.yml again"
+            f" {name} into group sso_standbys, without sso_may_become_master: false. Then run site.yml again"
         )
     is_standby = status.get("may_become_master") or server.state["host"]["may_become_master"]
     if is_standby and not (status.get("state") == "attached" and master_is_active(environment)):
@@ -67,8 +67,8 @@ def new_standby_errors(*, states: ServerInfos, listed: t.Sequence[str], servers:
         return not master_is_active(environment) and bool(status["key_id"] or not may_have_signer)
 
     return [
-        f"{name} is to become a standby, which needs a restart, and no master could send it the keyring afterwards. Bring the master back, or"
-        f" make it the master with promote_master.yml -e sso_new_master={name}. Then run this again"
+        f"{name} is to become a standby, which needs a restart, and no master could send it the keyring afterwards. The master is not active:"
+        f" {advise(attached=list_attached(infos=states), new_master=name)}. Then run this again"
         for name in listed
         if topology == STANDBY_TOPOLOGY and is_stuck(name)
     ]

@@ -36,7 +36,7 @@
     reasons: >-
       new settings or a new version wait for a restart of ssod, and no server was restarted: {{ inventory_hostname }} cannot reach the
       master ({{ _sso_server.master | default('nobody', true) }}), and a restart would delete the keyring with which it decrypts.
-      Bring the master back or promote a server first (promote_master.yml -e sso_new_master=HOST), then run this again{{
+      Next: status.yml shows whether the master is lost, and what to do. Then run this again{{
       '. If the master works, run this without --limit' if ansible_limit is defined
       else '. If the master has a new address, first run this with --limit ' ~ _sso_server.master | default('MASTER', true) }}
   vars:

@@ -14,8 +14,8 @@
   holdfast.sso.refuse:
     reasons: >-
       the master was lost during this run: {{ _sso_restarting }} was not restarted, because it would lose the keyring with which it
-      decrypts, and no server after it was restarted. Bring the master back or promote a server (promote_master.yml -e sso_new_master=HOST),
-      then run this again
+      decrypts, and no server after it was restarted. Next: status.yml shows whether the others have lost it too, and what to do. Then run
+      this again
   vars:
     _sso_server: "{{ __sso_now.server | default({}) }}"
   run_once: true
