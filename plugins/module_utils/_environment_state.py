@@ -21,6 +21,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters 
 LEDGER = "/var/lib/ssod/ledger.json"
 RESTORE_NOTE = "/etc/ssod/restore.json"
 SSOD_PYTHON = "/opt/ssod/current/bin/python"
+PROBE_SECONDS = 120
+PSQL_SECONDS = 30
 # Runs with the libraries of the installed ssod, which may be that of the previous release.
 PROBE = """
 import json, sys
@@ -94,7 +96,9 @@ def probe_database(shell: Shell, url: str, password_file: str, status: t.Mapping
         return None
     if url.startswith("sqlite:///") and not os.path.exists(url[len("sqlite:///") :]):
         return EMPTY  # a connection would create the file
-    output = shell("cd / && " + shlex.join(["/usr/sbin/runuser", "-u", "ssod", "--", SSOD_PYTHON, "-I", "-B", "-c", PROBE, url, password_file]))
+    probe = ["/usr/sbin/runuser", "-u", "ssod", "--", "timeout", str(PROBE_SECONDS), SSOD_PYTHON, "-I", "-B", "-c", PROBE, url, password_file]
+    timed_out = json.dumps({"error": f"no answer within {PROBE_SECONDS} s", "has_data": False})
+    output = shell(f"cd / && {shlex.join(probe)}; [ $? != 124 ] || echo {shlex.quote(timed_out)}")
     return dict(json.loads(output)) if output else None
 
 
@@ -118,7 +122,7 @@ def find_postgresql_parts(shell: Shell, clusters: t.Sequence[PostgresCluster]) -
 def _has_environment(shell: Shell, cluster: PostgresCluster) -> str:
     def ask(database: str, question: str) -> str:
         psql = [f"{cluster.binaries}/psql", "-XAtq", "--no-password", f"--port={cluster.port}", f"--dbname={database}", f"--command=SELECT {question}"]
-        return shell("cd / && " + shlex.join(["/usr/sbin/runuser", "-u", "postgres", "--", *psql]))
+        return shell("cd / && " + shlex.join(["/usr/sbin/runuser", "-u", "postgres", "--", "timeout", str(PSQL_SECONDS), *psql]))
 
     if os.geteuid() == 0 and not os.path.exists(f"{cluster.data_directory}/PG_VERSION"):
         return "f"

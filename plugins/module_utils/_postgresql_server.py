@@ -18,6 +18,7 @@ import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     DesiredPostgresSettings,
     PostgresState,
@@ -45,8 +46,9 @@ POSTGRES_STATE_QUERY = """SELECT json_build_object(
 # Whether a database that already has the name of the SSO database belongs to another program: it has tables, but not ours.
 FOREIGN_DATABASE_QUERY = """SELECT to_regclass('public.master_key') IS NULL
   AND EXISTS (SELECT FROM pg_tables WHERE schemaname !~ '^pg_' AND schemaname <> 'information_schema')"""
-POSTGRES_WAIT_SECONDS = 60.0  # seconds for a start, which may include a recovery, and for a reload
+POSTGRES_WAIT_SECONDS = 60.0  # seconds for a start, which may include a recovery, for a reload, and for a query
 POSTGRES_POLL_SECONDS = 0.1
+TIMED_OUT = 124  # the exit code of `timeout`
 
 
 class PostgreSQL:
@@ -69,25 +71,26 @@ class PostgreSQL:
 
     def is_running(self, *, must_answer: bool) -> bool:
         """Whether PostgreSQL accepts connections. Wait while it starts. If it does not answer then, `must_answer` makes the module fail."""
-        deadline = time.monotonic() + POSTGRES_WAIT_SECONDS
-        while time.monotonic() < deadline:
+        for _attempt in poll(POSTGRES_WAIT_SECONDS, POSTGRES_POLL_SECONDS):
             address = self._listening_address()
             if address is None:
                 return False
             if self._module.run_command([os.path.join(self._binaries, "pg_isready"), "--quiet", *address])[0] == 0:
                 return True
-            time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
         if must_answer:
             self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {POSTGRES_WAIT_SECONDS:g} s: see its log")
         return False  # for example a standby that waits for its primary; its own role handles that
 
     def query(self, sql: str, database: str = "postgres") -> str:
         """The answer in English, whatever the host's language is."""
-        environment = {"LC_ALL": "C.UTF-8", "PGCLIENTENCODING": "UTF8", "PGCONNECT_TIMEOUT": "10"}
+        environment = {"LC_ALL": "C.UTF-8", "PGCLIENTENCODING": "UTF8"}
         environment["PGOPTIONS"] = "-c lc_messages=C -c statement_timeout=0"
         psql = [os.path.join(self._binaries, "psql"), "-XAtq", "--no-password", "--dbname", database, *(self._listening_address() or [])]
         as_postgres = [self._module.get_bin_path("runuser", required=True), "-u", "postgres", "--"] if os.geteuid() == 0 else []
-        code, out, err = self._module.run_command([*as_postgres, *psql, "--command", sql], environ_update=environment, cwd="/")
+        limit = [self._module.get_bin_path("timeout", required=True), f"{POSTGRES_WAIT_SECONDS:g}"]
+        code, out, err = self._module.run_command([*as_postgres, *limit, *psql, "--command", sql], environ_update=environment, cwd="/")
+        if code == TIMED_OUT:
+            self._module.fail_json(msg=f"PostgreSQL did not answer its administrator within {POSTGRES_WAIT_SECONDS:g} s: see its log")
         if code != 0:
             self._module.fail_json(
                 msg=f"PostgreSQL refuses its own administrator: {err.strip()}. Allow peer authentication for the Unix user postgres"
@@ -147,9 +150,9 @@ def read_postgres_state(postgresql: PostgreSQL, desired: DesiredPostgresSettings
 def reload_postgres_settings(module: AnsibleModule, postgresql: PostgreSQL, before: PostgresState, desired: DesiredPostgresSettings) -> PostgresState:
     """Make PostgreSQL read its files, and wait until it has read them."""
     postgresql.query("SELECT pg_reload_conf()")
-    deadline = time.monotonic() + POSTGRES_WAIT_SECONDS
-    while (state := read_postgres_state(postgresql, desired)[0]).loaded_at == before.loaded_at:
-        if time.monotonic() >= deadline:
-            module.fail_json(msg=f"PostgreSQL did not read its files within {POSTGRES_WAIT_SECONDS:g} s: see its log")
-        time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
+    for _attempt in poll(POSTGRES_WAIT_SECONDS, POSTGRES_POLL_SECONDS):
+        if (state := read_postgres_state(postgresql, desired)[0]).loaded_at != before.loaded_at:
+            break
+    else:
+        module.fail_json(msg=f"PostgreSQL did not read its files within {POSTGRES_WAIT_SECONDS:g} s: see its log")
     return state

@@ -62,11 +62,11 @@ import json
 import os
 import re
 import shutil
-import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as deliveries
+from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
 
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"
@@ -102,11 +102,10 @@ class Host:
 
     def lock(self) -> None:
         """Until the module ends."""
-        descriptor, deadline = os.open(LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o600), time.monotonic() + LOCK_SECONDS
-        while time.monotonic() < deadline:
+        descriptor = os.open(LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o600)
+        for _attempt in poll(LOCK_SECONDS, 0.1):  # flock has no time limit of its own
             with contextlib.suppress(BlockingIOError):
                 return fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            time.sleep(0.1)  # flock has no time limit of its own
         return self._module.fail_json(msg=f"another run has changed the deliveries of this host for {LOCK_SECONDS} s: run this again when it has ended")
 
     def make_directory(self, path: str) -> None:
@@ -162,10 +161,10 @@ class Host:
 
     def wait_for_units(self, status: str, names: t.Collection[str]) -> str:
         """Returns the status."""
-        deadline = time.monotonic() + UNIT_SECONDS
-        while deliveries.list_pending(status, names) and time.monotonic() < deadline:
-            time.sleep(2)  # the service announces no change, and each poll starts ssoctl
-            status = self.read_status(DELIVERY_SECONDS)
+        if deliveries.list_pending(status, names):
+            for _attempt in poll(UNIT_SECONDS, 2):  # the service announces no change, and each poll starts ssoctl
+                if not deliveries.list_pending(status := self.read_status(DELIVERY_SECONDS), names):
+                    break
         return status
 
     def prune(self, kept: t.Collection[str]) -> None:

@@ -75,13 +75,13 @@ summary:
   type: str
 """
 
-import time
 import typing as t
 import uuid
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import list_environment_readers
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
 
@@ -167,13 +167,11 @@ class PasswordChange:
         return {**self._api.post(*self._path, "claim", body={"run": run, "force": params["resume"]}, dry_run=dry_run), "run": run}
 
     def _wait_for_second_host(self) -> list[str]:
-        deadline = time.monotonic() + SECOND_HOST_TIMEOUT
-        while not (copies := self._api.get(*self._path, "pending", "copies"))["safe"]:
-            if time.monotonic() >= deadline:
-                detail = f"no second host has the pending value of {self._entry}, so this run has not given it to the target"
-                raise SsodError("no-second-host", detail, f"bring another server back, and {RESUME}", copies["reasons"])
-            time.sleep(POLL_INTERVAL)  # nothing announces a snapshot
-        return copies["hosts"]
+        for _attempt in poll(SECOND_HOST_TIMEOUT, POLL_INTERVAL):
+            if (copies := self._api.get(*self._path, "pending", "copies"))["safe"]:
+                return copies["hosts"]
+        detail = f"no second host has the pending value of {self._entry}, so this run has not given it to the target"
+        raise SsodError("no-second-host", detail, f"bring another server back, and {RESUME}", copies["reasons"])
 
     def read(self) -> Fields:
         """`wrong` is the pending value with another password. `hidden` are the values that no message may contain."""
@@ -195,20 +193,19 @@ class PasswordChange:
 
     def activate(self) -> Fields:
         """Logins fail until this is done, so outlast a takeover."""
-        deadline = time.monotonic() + MASTER_TIMEOUT
-        while True:
+        for _attempt in poll(MASTER_TIMEOUT, POLL_INTERVAL):
             try:
                 version = self._activate()
-                break
             except SsodError as error:
-                is_temporary = not isinstance(error, SsodRefusal) or error.status == 503
-                if not is_temporary or time.monotonic() >= deadline:
-                    error.detail = f"the target has the new value of {self._entry}, which is not current yet: {error.detail}"
-                    error.next_step = f"when Holdfast can write again, {RESUME}" if is_temporary else error.next_step
-                    raise
-            time.sleep(POLL_INTERVAL)  # nothing announces a takeover
-        self.changed = True
-        return {"version": version, "summary": f"{self._entry} is at version {version}, which has logged in"}
+                failure = error
+                if isinstance(error, SsodRefusal) and error.status != 503:
+                    break
+                error.next_step = f"when Holdfast can write again, {RESUME}"
+            else:
+                self.changed = True
+                return {"version": version, "summary": f"{self._entry} is at version {version}, which has logged in"}
+        failure.detail = f"the target has the new value of {self._entry}, which is not current yet: {failure.detail}"
+        raise failure
 
     def _activate(self) -> int:
         claim = self._params["claim"]
