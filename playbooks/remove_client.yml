@@ -81,3 +81,8 @@
                 {{ sso_removed_client }} is removed, but the list of the values that it has could not be made. Next: correct the cause above,
                 and run exposure.yml with -e sso_principal=certificate:{{ sso_removed_client }}
           run_once: true
+
+- name: Fail if the wait for a unit has timed out
+  ansible.builtin.import_playbook: guard/unsettled_units.yml
+  vars:
+    _sso_removed_host: "{{ sso_removed_client }}"

@@ -7,3 +7,8 @@ bugfixes:
   - >-
     playbooks - no longer advise a promotion while other servers are attached to the master. ``status.yml`` then only says which servers
     are fit to become the master.
+  - >-
+    remove_client.yml, remove_server.yml, add_server.yml - fail after their last step if a unit has not worked with its newest files
+    within two minutes. They only warned.
+  - database, database_cluster - a task fails if somebody cancels its wait for a synchronous standby. It reported success.
+  - roles - queries to a frozen PostgreSQL, the reading of an audit log and ``sso_event_notify`` no longer wait without a limit.

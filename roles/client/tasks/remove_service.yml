@@ -11,6 +11,7 @@
   register: __sso_client_watch
   changed_when: false
 
+# The other steps must go on. playbooks/guard/unsettled_units.yml fails the run after them.
 - name: Warn of a change that is still not finished
   holdfast.sso.refuse:
     reasons: []

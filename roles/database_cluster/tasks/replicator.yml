@@ -4,10 +4,11 @@
     argv: "{{ _sso_database_psql + ['--port=' ~ sso_database_port | int] }}"
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"
   environment:
-    PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }}"
+    PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }} {{ _sso_warning_options }}"
   # a write waits for the standbys
   timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
   register: __sso_replicator
+  failed_when: __sso_replicator is failed or _sso_cancelled_wait in __sso_replicator.stderr
   check_mode: false
   # The output lists what was changed, or in check mode, what would be.
   changed_when: __sso_replicator.stdout != ''

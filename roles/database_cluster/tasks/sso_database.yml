@@ -6,6 +6,3 @@
   ansible.builtin.include_role:
     name: holdfast.sso.database
     tasks_from: sso_database
-    apply:
-      # a write waits for the standbys
-      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=300) }}"
