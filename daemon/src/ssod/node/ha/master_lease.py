@@ -4,6 +4,7 @@ The database names the master. core/ha/lease.py decides whether that means this 
 """
 
 import asyncio
+import contextvars
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -18,7 +19,6 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.peer_notifier import PeerNotifier
 from ssod.node.keyring_store import KeyringStore, keyring_problems, with_database_current_key
 from ssod.node.state import Node
-from ssod.system.tasks import spawn_background_task
 
 
 class _Renewal(NamedTuple):
@@ -65,7 +65,9 @@ class MasterLease:
         if state.mastership is Mastership.PASSIVE:
             return None
         if renewal is None or renewal.task.done() or renewal.epoch != state.epoch or is_retry:
-            renewal = self._renewal = _Renewal(state.epoch, node.clock.now(), spawn_background_task(self._renew(state.epoch)))
+            # It belongs to no request, so it waits for the audit lines of none.
+            task = asyncio.create_task(self._renew(state.epoch), context=contextvars.Context())
+            renewal = self._renewal = _Renewal(state.epoch, node.clock.now(), task)
         if not await asyncio.shield(renewal.task):
             return None
         latest, is_newest = node.state, read_number >= node.view.reads.last_accepted
