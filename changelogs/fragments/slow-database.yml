@@ -7,6 +7,7 @@ bugfixes:
   - ssod - a master with slow commits no longer says that no other server reaches it.
   - ssod - a slow read, or a request that has waited for a thread, no longer closes all connections to the database.
   - ssod - a snapshot waits 40 s for a silent database, and begins again. It waited three hours. A migration no longer waits without a limit.
+  - ssod - a batch of a rotation may take longer than 20 s while the database keeps answering.
   - ssod.client - if no other server answers, give a server that is slow to connect the rest of ``timeout``.
   - modules - do not report ``ok`` while the database's synchronous standby lacks a change whose wait was cancelled on this server.
 minor_changes:

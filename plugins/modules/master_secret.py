@@ -182,6 +182,7 @@ SPEC: dict[str, t.Any] = {
     "seconds": {"type": "int", "default": 30},
 }
 SECRET_DIFF_FIELDS = ("state", "current_key_id", "next_key_id")
+REENCRYPTION_BATCH_SECONDS = 180  # longer than the limit of ssod for a batch
 REENCRYPTION_BATCH_SIZE = 1000
 
 
@@ -270,7 +271,7 @@ def reencrypt_in_batches(module: SsoModule) -> Fields:
     api, rate, started = module.api, module.params["rate"], time.monotonic()
     renewed, damaged, after = 0, [], None
     while True:
-        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": REENCRYPTION_BATCH_SIZE})
+        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": REENCRYPTION_BATCH_SIZE}, timeout=REENCRYPTION_BATCH_SECONDS)
         renewed += batch["renewed"]
         damaged += batch["damaged"]
         for each in batch.get("unreadable", ()):

@@ -13,8 +13,8 @@ from ssod.schemas.worker import WorkerAnswer, WorkerError
 
 # If there is no new batch within this time, end the process, because it has key bytes in memory (seconds).
 WORKER_IDLE_TIMEOUT_SECONDS = 5.0
-# The time limit for a batch (seconds). It is longer than the limits of the database driver.
-RE_ENCRYPT_BATCH_TIMEOUT_SECONDS = 20.0
+# The time limit for a batch (seconds). It only ends a process that hangs: the worker itself notices a silent database.
+RE_ENCRYPT_BATCH_TIMEOUT_SECONDS = 150.0
 # The greatest size of an answer (bytes). An answer lists the damaged values, and all values of a batch may be damaged.
 MAX_WORKER_RESPONSE_BYTES = 1 << 24
 

@@ -3,7 +3,7 @@
 import errno
 import sqlite3
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import closing, suppress
 from datetime import UTC, datetime
 from pathlib import Path
@@ -22,7 +22,7 @@ from ssod.db.clock import read_database_microseconds
 from ssod.db.copy import TABLES_IN_COPY_ORDER, read_in_batches
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.engine.connections import silence_limit
+from ssod.db.engine.silence import SilenceLimit
 from ssod.db.environment import read_environment
 from ssod.db.schema_version import read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
@@ -46,12 +46,13 @@ def make_snapshot(job: Make) -> Made | Unfit:
     key = read_key_file(Path(job.key_file))
     database = Database(create_database_engine(job.database.url, job.database.password_file))
     spare = _Spare(Path(job.spare_directory))
-    with silence_limit(database.engine, job.silence_limit) as note_progress:
+    limit = SilenceLimit(database.engine, job.silence_limit)
+    with limit.enforced():
         try:
-            made = _write(job, key, database, OwnDirectory(Path(job.directory)), note_progress)
+            made = _write(job, key, database, OwnDirectory(Path(job.directory)), limit)
         except OSError as error:
             try:
-                made = _write(job, key, database, spare, note_progress)
+                made = _write(job, key, database, spare, limit)
             except OSError:
                 raise SnapshotFailed(f"{job.directory}: {error.strerror}") from None
     for name, _unused in spare.list_files():
@@ -74,9 +75,7 @@ class _Spare(OwnDirectory):
             raise OSError(errno.EFBIG, "the snapshot is too large for the memory")
 
 
-def _write(
-    job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory, note_progress: Callable[[], None]
-) -> Made | Unfit:
+def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory, limit: SilenceLimit) -> Made | Unfit:
     keyring = Keyring.from_document(job.keyring)
     series = series_name(job.environment, keyring.environment)
     # Only the recipients can decrypt the file, but it must be tested. So add a recipient whose key ends with this process.
@@ -112,7 +111,7 @@ def _write(
             )
             file = SnapshotFileWriter(draft, about, directory.check_room)
             start = Start(about, job.rights_checked, key.recipients, msgspec.Raw(job.keyring))
-            write_content(_read_lines(connection, start, rows, note_progress), recipients, file.write)
+            write_content(_read_lines(connection, start, rows, limit), recipients, file.write)
         header = file.finish()
         try:
             with directory.open(Path(draft.name).name) as written:
@@ -165,13 +164,13 @@ def _check_database(connection: SigningConnection, keyring: Keyring) -> bytes:
     return environment.current_key_id
 
 
-def _read_lines(connection: Connection, start: Start, counts: dict[str, int], note_progress: Callable[[], None]) -> Iterator[Line]:
+def _read_lines(connection: Connection, start: Start, counts: dict[str, int], limit: SilenceLimit) -> Iterator[Line]:
     """This fills `counts`."""
     yield start
     for table in TABLES_IN_COPY_ORDER:
         name, columns = str(table.name), list(map(str, table.columns.keys()))
         for rows in read_in_batches(connection, table):
-            note_progress()
+            limit.note_answer()
             counts[name] = counts.get(name, 0) + len(rows)
             yield Rows(name, columns, len(rows), msgspec.Raw(msgspec.json.encode(list(map(tuple, rows)))))
     yield End(counts)

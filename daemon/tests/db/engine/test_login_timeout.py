@@ -17,7 +17,7 @@ from waiting import wait_for
 
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine, primary
-from ssod.db.engine.connections import silence_limit
+from ssod.db.engine.silence import SilenceLimit
 from ssod.errors import DatabaseUnavailable
 from ssod.system.backoff import Backoff
 
@@ -92,7 +92,7 @@ def test_long_work_ends_if_its_backend_freezes(postgres: Postgres) -> None:
     engine = create_database_engine(postgres.scratch_url())
     with (
         pytest.raises(DatabaseUnavailable, match="has not answered for 2 s"),
-        silence_limit(engine, 2),
+        SilenceLimit(engine, 2).enforced(),
         engine.connect() as connection,
     ):
         for _ in range(12):

@@ -7,21 +7,15 @@ import socket
 import threading
 import time
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
-
-from sqlalchemy import Engine, event
-from sqlalchemy.exc import DBAPIError
-
-from ssod.core.ha.hints import HINT_SLOW_DATABASE
-from ssod.errors import DatabaseUnavailable
 
 # The time limit for the first statements of a session (seconds). It is longer than the database's `statement_timeout`.
 SETUP_TIMEOUT = 8.0
 
 
-def _shut_down(connection: Any) -> None:
+def shut_down(connection: Any) -> None:
     """Wake the thread that waits for an answer. If the connection is already closed, the driver raises one of many exceptions."""
     with suppress(Exception), socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
         duplicate.shutdown(socket.SHUT_RDWR)
@@ -29,7 +23,7 @@ def _shut_down(connection: Any) -> None:
 
 def start_setup_timer(connection: Any) -> threading.Timer:
     """Close the connection unless the timer is cancelled. The driver would wait forever for a frozen backend or a silent proxy."""
-    timer = threading.Timer(SETUP_TIMEOUT, _shut_down, [connection])
+    timer = threading.Timer(SETUP_TIMEOUT, shut_down, [connection])
     timer.daemon = True
     timer.start()
     return timer
@@ -42,43 +36,6 @@ def setup_time_limit(connection: Any) -> Iterator[None]:
         yield
     finally:
         timer.cancel()
-
-
-@contextmanager
-def silence_limit(engine: Engine, seconds: float) -> Iterator[Callable[[], None]]:
-    """For long work on a new engine: close its connections if no statement has ended for `seconds`. TCP cannot notice a frozen
-    backend or a silent proxy. Yields a function that also counts as an answer. Raises DatabaseUnavailable.
-    """
-    opened: list[Any] = []
-    answered_at, has_ended, has_closed = time.monotonic(), threading.Event(), threading.Event()
-
-    def note_answer(*_unused: object) -> None:
-        nonlocal answered_at
-        answered_at = time.monotonic()
-
-    def watch() -> None:
-        while not has_ended.wait(answered_at + seconds - time.monotonic()):
-            if time.monotonic() >= answered_at + seconds:
-                note_answer()
-                for connection in opened:
-                    has_closed.set()
-                    _shut_down(connection)
-
-    if engine.dialect.name == "postgresql":
-        event.listen(engine, "connect", lambda connection, _record: opened.append(connection))
-        event.listen(engine, "connect", note_answer)
-        event.listen(engine, "after_cursor_execute", note_answer)
-        threading.Thread(target=watch, daemon=True).start()
-    try:
-        yield note_answer
-    except (DBAPIError, DatabaseUnavailable):
-        if has_closed.is_set():
-            raise DatabaseUnavailable(
-                f"the SSO database has not answered for {seconds:g} s", next_step=HINT_SLOW_DATABASE
-            ) from None
-        raise
-    finally:
-        has_ended.set()
 
 
 class DbConnectionRegistry:
@@ -123,4 +80,4 @@ class DbConnectionRegistry:
         for reference, moment in entry:  # without the lock, because this may take a moment
             connection = reference()
             if connection is not None and moment < before:
-                _shut_down(connection)
+                shut_down(connection)

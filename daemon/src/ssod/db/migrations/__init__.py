@@ -12,7 +12,7 @@ from sqlalchemy import Connection, Engine, delete, insert, inspect, text
 
 from ssod import __version__
 from ssod.db.engine import create_database_engine
-from ssod.db.engine.connections import silence_limit
+from ssod.db.engine.silence import SilenceLimit
 from ssod.db.schema import REVISION, master_key, tolerance
 from ssod.db.schema_version import SchemaVersion, find_schema_incompatibility, read_stored_schema_version
 from ssod.errors import DatabaseSchemaRefused
@@ -55,7 +55,7 @@ def is_pending(url: str, password_file: str | None = None, *, stopped: bool = Fa
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
     engine = create_database_engine(url, password_file, restored=restored)
     try:
-        with silence_limit(engine, MIGRATION_SILENCE_LIMIT), engine.connect() as connection:
+        with SilenceLimit(engine, MIGRATION_SILENCE_LIMIT).enforced(), engine.connect() as connection:
             return _needs_upgrade(connection, read_stored_schema_version(connection), stopped)
     finally:
         engine.dispose()
@@ -70,7 +70,7 @@ def migrate(url: str, password_file: str | None = None, *, stopped: bool = False
     """
     engine = create_database_engine(url, password_file, restored=restored)
     try:
-        with silence_limit(engine, MIGRATION_SILENCE_LIMIT):
+        with SilenceLimit(engine, MIGRATION_SILENCE_LIMIT).enforced():
             return upgrade(engine, stopped=stopped)
     finally:
         engine.dispose()
