@@ -67,9 +67,9 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
     asyncio.run(scenario())
 
 
-@pytest.mark.parametrize("is_in_database", [True, False])
+@pytest.mark.parametrize(("is_in_database", "ends_late"), [(True, False), (False, False), (True, True)])
 def test_overtaken_read_closes_connections_only_if_it_waits_for_the_database(
-    is_in_database: bool, monkeypatch: pytest.MonkeyPatch
+    is_in_database: bool, ends_late: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After a restore, a read also asks other servers. A promotion may be using the connections meanwhile."""
 
@@ -81,15 +81,17 @@ def test_overtaken_read_closes_connections_only_if_it_waits_for_the_database(
             pass  # an ended one does not count
         with server.database.transaction() if is_in_database else nullcontext():
             polling = asyncio.create_task(server.poller.poll())
-            await server.reads.get()
+            overtaken = await server.reads.get()
             (await server.reads.get()).set()
             await polling
+            if ends_late:  # so the open transaction is that of a slow writer
+                overtaken.set()
             assert not close.called  # the read may only be slow
             has_waited = asyncio.Event()
             asyncio.get_running_loop().call_later(OVERTAKEN_READ_GRACE, has_waited.set)
             await has_waited.wait()
         server.database.dispose()
-        assert close.called == is_in_database
+        assert close.called == (is_in_database and not ends_late)
 
     asyncio.run(scenario())
 

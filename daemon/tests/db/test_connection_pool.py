@@ -1,6 +1,7 @@
 """A server that writes keeps only the connections that it needs."""
 
 import sqlite3
+from contextlib import closing
 
 from ssod.db.engine.pool import IDLE_CONNECTIONS, WRITING_CONNECTIONS, ConnectionPool
 
@@ -24,3 +25,25 @@ def test_connection_that_returns_to_a_replaced_pool_is_closed() -> None:
     pool.dispose()
     connection.close()
     assert pool.checkedin() == 0
+
+
+def test_only_the_lease_and_its_reads_get_the_reserved_connection() -> None:
+    pool = ConnectionPool(lambda: sqlite3.connect(":memory:"), pool_size=WRITING_CONNECTIONS, use_lifo=True)
+
+    def use() -> object:
+        with closing(pool.connect()) as connection:
+            return connection.dbapi_connection
+
+    with pool.using_reserve(keeps=False):
+        before = use()
+    assert use() is before  # a server that is not the master reserves nothing
+    with pool.using_reserve(keeps=True):
+        reserved = use()
+    assert use() is not reserved
+    pool.close_idle_connections(since=0)  # they have answered since
+    with pool.using_reserve(keeps=False):
+        assert use() is reserved
+    pool.close_idle_connections(since=float("inf"))
+    with pool.using_reserve(keeps=True):
+        assert use() is not reserved
+    pool.dispose()

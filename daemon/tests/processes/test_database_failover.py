@@ -59,7 +59,8 @@ def pair(authority: Authority) -> Iterator[Pair]:
 @pytest.mark.slow
 def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Callable[..., Fleet], pair: Pair) -> None:
     """The old primary does not answer any more, but its connections stay open. This is the worst way to lose a host."""
-    m1, s1 = fleet("m1", "s1", url=pair.url).servers
+    # Unlike a real address that moves, this proxy does not end a login that it has accepted meanwhile. See known-limits.md.
+    m1, s1 = fleet("m1", "s1", url=f"{pair.url}&connect_timeout=2").servers
     m1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     ciphertext = s1.encrypt(b"value")
     wait_for(pair.has_replayed, "the standby has everything")

@@ -127,17 +127,22 @@ def slow_down_commits(postgres: Postgres, database: str, seconds: float) -> None
         postgres.execute(f"CREATE CONSTRAINT TRIGGER slow_commit {trigger}", database)
 
 
-def test_lease_does_not_wait_behind_slow_writes(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+@pytest.mark.parametrize("login_seconds", [0, 10])
+def test_lease_does_not_wait_behind_slow_writes(fleet: Callable[..., Fleet], postgres: Postgres, login_seconds: int) -> None:
     m1, *_ = servers = start_with_takeovers(fleet, postgres)
     epoch = m1.status()["epoch"]
     slow_down_commits(postgres, "sso1", 2)
-    with eight_writers(servers) as answers:
+    with postgres.session() as session:
+        session(f"ALTER SYSTEM SET pre_auth_delay = {login_seconds}")
+        session("SELECT pg_reload_conf()")
+    with eight_writers([m1, *servers]) as answers:
         for _ in observe(40):
             # With takeovers on, servers would encrypt for a while even without a master. So check the lease itself too.
             assert (m1.ok("GET", "/v1/health")["state"], all(map(encrypts, servers))) == ("attached", True)
     print(f"{answers.count(200)} of {len(answers)} writes")
     assert answers.count(200) >= 8
     assert [each.status()["epoch"] for each in servers] == [epoch] * 3
+    assert "notifications of the SSO database have stopped" not in "".join(each.log.read_text() for each in servers)
     assert "the master's confirmation takes 2." in m1.status()["slow_database"]
     assert b'ssod_database_response_seconds{step="lease"} 2.' in m1.call("GET", "/metrics")[1]
 

@@ -6,7 +6,6 @@ import asyncio
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 
 from ssod.access.policy_cache import PolicyCache
 from ssod.core.ha.events import RefreshIntervalChanged
@@ -100,19 +99,24 @@ class DatabasePoller:
             timeout = max(
                 DB_READ_TIMEOUT_RECONNECTING if lost else DB_READ_TIMEOUT, 2 * (times.usual("read") + times.usual("lease"))
             )
+            waits_since = time.monotonic()
             done, _unused = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
             ended = {read: self._reads.pop(read) for read in done}
             answered = [started for read, started in ended.items() if read.result() is not None]
             if answered:
-                if any(started < max(answered) for started in self._reads.values()):
-                    # An overtaken read may only be slow, or be waiting for another server or the disk.
-                    close = partial(self._database.close_connections_if_hanging, max(answered), older_than=max(answered))
-                    asyncio.get_running_loop().call_later(max(OVERTAKEN_READ_GRACE, timeout), close)
+                if overtaken := [read for read, started in self._reads.items() if started < max(answered)]:
+                    grace = max(OVERTAKEN_READ_GRACE, timeout)
+                    asyncio.get_running_loop().call_later(grace, self._close_if_hanging, overtaken, max(answered))
                 return True
             if done:
                 return False
-            self._database.close_idle_connections()
+            self._database.close_idle_connections(waits_since)
             is_retry = True
+
+    def _close_if_hanging(self, overtaken: list[asyncio.Task[Environment | None]], before: float) -> None:
+        """An overtaken read may have been only slow. It may also be waiting for another server, or for the disk."""
+        if not all(read.done() for read in overtaken) and self._database.has_open_transaction(before):
+            self._database.close_connections(before)
 
 
 class KeyringPoller:

@@ -58,8 +58,9 @@ class DaemonResources:
         self.database_executor = cleanup.enter_context(closing(executor))
 
     def _on_database_timeout(self, seconds: float) -> SsodError | OSError:
-        # The call may only have waited for a thread. New connections would then make a slow database slower.
-        self.database.close_connections_if_hanging(time.monotonic() - HANGING_TRANSACTION_SECONDS)
+        # Without this, a thread would stay blocked, even when the database is back. But the call may only have waited for a thread.
+        if self.database.has_open_transaction(before=time.monotonic() - HANGING_TRANSACTION_SECONDS):
+            self.database.close_connections()
         return database_timeout_error(seconds)
 
     async def checkpoint_audit_log(self) -> None:

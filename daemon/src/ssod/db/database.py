@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from functools import partial
 from typing import Any
 
@@ -27,7 +27,7 @@ from ssod.db.error_advice import (
     has_outdated_plan,
     is_busy,
 )
-from ssod.db.response_times import ResponseTimes
+from ssod.db.response_times import ResponseTimes, Step
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -266,11 +266,6 @@ class Database:
         """Whether one that began before this time of the monotonic clock is still running."""
         return any(started < before for started in self._transaction_starts.copy().values())
 
-    def close_connections_if_hanging(self, before: float, *, older_than: float = float("inf")) -> None:
-        """Close the connections if a transaction from before this time is still running, so that its thread becomes free."""
-        if self.has_open_transaction(before):
-            self.close_connections(older_than)
-
     def _handle_failure(self, error: SQLAlchemyError) -> SsodError:
         if has_outdated_plan(error):
             self.replace_connections()  # each one has prepared its own statements
@@ -310,10 +305,18 @@ class Database:
         if isinstance(pool := self.engine.pool, ConnectionPool):
             pool.close_spare_connections()
 
-    def close_idle_connections(self) -> None:
+    @contextmanager
+    def regular_step(self, step: Step) -> Iterator[None]:
+        """For the master's confirmation, and for the read between two of them. They are measured, and wait for no writer."""
+        pool = self.engine.pool
+        reserve = pool.using_reserve(keeps=step == "lease") if isinstance(pool, ConnectionPool) else nullcontext()
+        with self.response_times.measure(step), reserve:
+            yield
+
+    def close_idle_connections(self, since: float) -> None:
         """They may be dead. A connection that is in use stays, because it comes back only after an answer."""
         if isinstance(pool := self.engine.pool, ConnectionPool):
-            pool.close_idle_connections()
+            pool.close_idle_connections(since)
 
     def replace_connections(self) -> None:
         """Make new connections from now on. Connections that are in use are closed after their transaction."""

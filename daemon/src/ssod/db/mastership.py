@@ -57,7 +57,7 @@ class MastershipRepository(Repository):
             is_free: ColumnElement[bool] = true()
         else:
             is_free = _sql_master_confirmed_at(epoch).is_not_distinct_from(over.confirmed_at) if over is not None else false()
-        with self._database.response_times.measure("lease"), self._database.transaction() as connection:
+        with self._database.regular_step("lease"), self._database.transaction() as connection:
             now = read_database_clock(connection)
             confirmed = {"confirmed_at": now, "confirmed_epoch": epoch, "held_at": None}
             update_own = update(t.environment).where(e.epoch == epoch, e.master == server)

@@ -8,14 +8,14 @@ from sqlalchemy import Select, select, tuple_
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource, draw_nonces
 from ssod.core.crypto.signature import signature_place
 from ssod.db.database import Repository
-from ssod.db.environment import lock_and_read_environment, require_master_of_epoch, require_master_with_secret
+from ssod.db.environment import read_environment, require_master_of_epoch, require_master_with_secret
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import SIGNED_TABLES, SMALL_TABLES, Columns, SignedTable
 from ssod.errors import Rejected
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, ValuePlace
 
-# The master cannot confirm its mastership during a batch, so it must be short.
+# Nobody can write during a batch, so it must be short.
 SMALL_TABLE_BATCH_ROWS = 500
 
 
@@ -53,15 +53,15 @@ class SignatureRepository(Repository):
         return None
 
     def _re_encrypt_small_tables(self, keyring: Keyring, random: RandomBytesSource, master: tuple[str, int]) -> None:
-        with self._database.transaction() as connection:
-            lock_and_read_environment(connection)  # wait for writers that have signed with the earlier secret
+        with self._database.write_transaction():
+            pass  # wait for writers that have signed with the earlier secret
         for table in SMALL_TABLES:
             with self._database.read_only_connection() as connection:
                 rows = connection.execute(_select_old_signatures(table, keyring.current.id)).mappings().all()
             for start in range(0, len(rows), SMALL_TABLE_BATCH_ROWS):
                 signatures = _re_encrypted(table, rows[start : start + SMALL_TABLE_BATCH_ROWS], keyring, random)
-                with index_scan_transaction(self._database) as connection:
-                    require_master_of_epoch(lock_and_read_environment(connection), *master)
+                with self._database.write_transaction() as connection:
+                    require_master_of_epoch(read_environment(connection), *master)
                     store_signatures(connection, table, signatures)
 
 

@@ -1,16 +1,19 @@
 """The pool of connections to PostgreSQL. A database allows few, so a server keeps more only while its writes need them."""
 
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import Any
 
 from sqlalchemy.pool import ConnectionPoolEntry, PoolProxiedConnection, QueuePool
 from sqlalchemy.util.queue import Empty
 
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
+
 IDLE_CONNECTIONS = 2
 WRITING_CONNECTIONS = 5
-# A connection for each thread, so that the master can always confirm its mastership.
+# A connection for each thread.
 MAX_CONNECTIONS = 10
 # A server counts as writing for this long after a write (seconds).
 WRITING_SECONDS = 1.0
@@ -22,13 +25,14 @@ class _ConnectionIsFree(Exception):
     pass
 
 
-_ASKED_POOL: ContextVar[QueuePool | None] = ContextVar("asked_pool", default=None)
+_ASKED_POOL: ContextVar["ConnectionPool | None"] = ContextVar("asked_pool", default=None)
+_USES_RESERVE = ContextVar("uses_reserve", default=False)
 
 
 def leave_login_if_pool_has_connection() -> None:
     """Call this while waiting for a login. If another thread has returned its connection, the caller of the pool gets that one."""
     pool = _ASKED_POOL.get()
-    if pool is not None and pool.checkedin():
+    if pool is not None and pool.has_free_connection():
         raise _ConnectionIsFree
 
 
@@ -38,6 +42,38 @@ class ConnectionPool(QueuePool):
     _writes_until = float("-inf")
     _most_in_use = 0
     _is_disposed = False
+    _reserves_until = _returned_at = float("-inf")
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._reserve: list[ConnectionPoolEntry] = []
+
+    @contextmanager
+    def using_reserve(self, *, keeps: bool) -> Iterator[None]:
+        """The master keeps one connection for its lease, because writers may occupy all others, and a login may be slow. In this
+        context, the present thread uses that one. With `keeps`, there is one for the next MASTER_LEASE_SECONDS.
+        """
+        if keeps:
+            self._reserves_until = time.monotonic() + MASTER_LEASE_SECONDS
+        token = _USES_RESERVE.set(True)
+        try:
+            yield
+        finally:
+            _USES_RESERVE.reset(token)
+
+    def has_free_connection(self) -> bool:
+        return bool(self.checkedin() or (self._reserve and _USES_RESERVE.get()))
+
+    def _do_get(self) -> ConnectionPoolEntry:
+        if _USES_RESERVE.get():
+            with suppress(IndexError):
+                return self._reserve.pop()
+        return super()._do_get()
+
+    def _release_reserve(self) -> None:
+        with suppress(IndexError):
+            while True:
+                super()._do_return_conn(self._reserve.pop())
 
     def connect(self) -> PoolProxiedConnection:
         token = _ASKED_POOL.set(self)
@@ -53,11 +89,15 @@ class ConnectionPool(QueuePool):
         record = self._create_connection()
         return record.dbapi_connection, record.info
 
-    def close_idle_connections(self) -> None:
-        self._close_all_but(0)
+    def close_idle_connections(self, since: float) -> None:
+        """Close them, unless one has come back after this time of the monotonic clock. Then the database still answers."""
+        if self._returned_at < since:
+            self._release_reserve()
+            self._close_all_but(0)
 
     def dispose(self) -> None:
         self._is_disposed = True
+        self._release_reserve()
         super().dispose()
 
     def note_write(self) -> None:
@@ -65,6 +105,8 @@ class ConnectionPool(QueuePool):
 
     def close_spare_connections(self) -> None:
         """Call this every WRITING_SECONDS. It keeps as many as were in use at once since the last call. It does not block."""
+        if time.monotonic() >= self._reserves_until:
+            self._release_reserve()
         needed, self._most_in_use = self._most_in_use, 0
         self._close_all_but(max(IDLE_CONNECTIONS, needed if self._is_writing else 0))
 
@@ -87,7 +129,11 @@ class ConnectionPool(QueuePool):
         if record.dbapi_connection is None:  # it was lost. The next caller would wait for a login, although others may be idle
             self._dec_overflow()
             return
-        self._most_in_use = max(self._most_in_use, self.checkedout())
+        self._returned_at = time.monotonic()
+        if _USES_RESERVE.get() and not (self._reserve or self._is_disposed) and time.monotonic() < self._reserves_until:
+            self._reserve.append(record)
+            return
+        self._most_in_use = max(self._most_in_use, self.checkedout() - len(self._reserve))
         super()._do_return_conn(record)
         if self._is_disposed:  # nobody takes a connection from this pool any more
             self._close_all_but(0)

@@ -31,8 +31,8 @@ from ssod.db.response_times import SLOW_SECONDS
 from ssod.system.backoff import Backoff
 from ssod.system.dns_cache import shared_dns_cache
 
-# If a host has not finished the login after this time, ask the next one too (seconds).
-NEXT_HOST_DELAY = 1.0
+# If a host has not finished the login after this time, ask the next one too (seconds). That may be a former primary.
+NEXT_HOST_DELAY = 2.0
 # A caller that waits for a login checks this often whether another connection has become free (seconds).
 POOL_CHECK_INTERVAL = 0.02
 # Close a new connection that nobody has taken within this time (seconds).

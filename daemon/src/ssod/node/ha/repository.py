@@ -17,9 +17,13 @@ class SyncRepository(Repository):
         the list of servers changes. If the database's roster is still equal to `roster`, or if the table of the servers is locked,
         do not read the servers.
         """
+        with self._database.regular_step("read"):
+            return self._read(roster)
+
+    def _read(self, roster: str | None) -> EnvironmentRead:
         # Read the environment before the servers. If the list changes in between, the next read sees a new roster. In the other
         # order, the list could stay outdated.
-        with self._database.response_times.measure("read"), self._database.read_only_connection() as connection:
+        with self._database.read_only_connection() as connection:
             environment, clock = read_environment_and_clock(connection)
             if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
                 environment = read_environment(connection)  # a rotation was committed between two statements
