@@ -7,6 +7,7 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 
 import pytest
 from floating import FloatingAddress
@@ -18,6 +19,7 @@ from waiting import LIMIT, report_seconds, wait_for
 
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.errors import DatabaseUnavailable
 
 pytestmark = pytest.mark.needs("postgres")
 
@@ -59,8 +61,7 @@ def pair(authority: Authority) -> Iterator[Pair]:
 @pytest.mark.slow
 def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Callable[..., Fleet], pair: Pair) -> None:
     """The old primary does not answer any more, but its connections stay open. This is the worst way to lose a host."""
-    # Unlike a real address that moves, this proxy does not end a login that it has accepted meanwhile. See known-limits.md.
-    m1, s1 = fleet("m1", "s1", url=f"{pair.url}&connect_timeout=2").servers
+    m1, s1 = fleet("m1", "s1", url=pair.url).servers
     m1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     ciphertext = s1.encrypt(b"value")
     wait_for(pair.has_replayed, "the standby has everything")
@@ -78,7 +79,22 @@ def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Call
     wait_for(lambda: m1.status()["mastership"] == "active", "m1 is confirmed", target=5)
     wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=5)
     report_seconds("all servers work again", time.monotonic() - began, target=4)
-    assert s1.ok("GET", "/v1/applications/app/config/c")["cached_at"] is None
+    wait_for(lambda: s1.call("GET", "/v1/applications/app/config/c")[1].get("cached_at", "refused") is None, "s1 reads", target=5)
+
+
+def test_login_that_a_proxy_has_sent_to_a_dead_host_is_given_up(pair: Pair) -> None:
+    pair.address.lead_to(None)
+    database = Database(create_database_engine(f"{pair.url}&connect_timeout=600", login_wait=0.3))
+
+    def answers() -> bool:
+        with suppress(DatabaseUnavailable):
+            return database.fetch_all(select(1)) == [(1,)]
+        return False
+
+    assert not answers()
+    pair.address.lead_to(pair.primary.port)
+    wait_for(answers, "the database is used again", target=2)
+    database.dispose()
 
 
 def test_hanging_query_is_retried_on_the_new_primary(pair: Pair) -> None:

@@ -14,6 +14,7 @@ from contextlib import contextmanager
 from functools import partial
 
 import pytest
+from pki import Authority
 from postgres import Postgres, running_postgres
 from servers import Fleet, Server
 from waiting import report_seconds, wait_for
@@ -25,9 +26,18 @@ AUTOMATIC = 'refresh_interval = 60\npromotion = "automatic"'
 
 
 @pytest.fixture
-def postgres() -> Iterator[Postgres]:
-    with running_postgres() as cluster:
+def postgres(authority: Authority) -> Iterator[Postgres]:
+    with running_postgres(authority) as cluster:
+        authority.write(cluster.directory / "ca.pem")
         yield cluster
+
+
+def start(fleet: Callable[..., Fleet], postgres: Postgres, *names: str) -> list[Server]:
+    """Over TCP, so that the probes of the port count too."""
+    url = (
+        f"postgresql+psycopg://ssod@127.0.0.1:{postgres.port}/postgres?sslmode=verify-full&sslrootcert={postgres.directory}/ca.pem"
+    )
+    return fleet(*names, url=url).servers
 
 
 def encrypts(server: Server) -> bool:
@@ -43,7 +53,7 @@ def observe(seconds: float) -> Iterator[None]:
 
 
 def start_with_takeovers(fleet: Callable[..., Fleet], postgres: Postgres) -> list[Server]:
-    servers = fleet("m1", "m2", "s1", url=postgres.url()).servers
+    servers = start(fleet, postgres, "m1", "m2", "s1")
     for server in servers:
         server.configure("master", AUTOMATIC)
         server.send(signal.SIGHUP)
@@ -53,7 +63,7 @@ def start_with_takeovers(fleet: Callable[..., Fleet], postgres: Postgres) -> lis
 
 @pytest.mark.parametrize("seconds", [3, 10])
 def test_server_gets_in_with_few_slow_logins(fleet: Callable[..., Fleet], postgres: Postgres, seconds: int) -> None:
-    m1 = fleet("m1", url=postgres.url())["m1"]
+    (m1,) = start(fleet, postgres, "m1")
     with postgres.session() as session:
         session(f"ALTER SYSTEM SET pre_auth_delay = {seconds}")
         session("SELECT pg_reload_conf()")
@@ -68,8 +78,9 @@ def test_server_gets_in_with_few_slow_logins(fleet: Callable[..., Fleet], postgr
 
         wait_for(is_back, "m1 has its connections again")
         report_seconds("m1 has its connections again", time.monotonic() - began, target=60)
-        for _ in observe(seconds + 8):
+        for _ in observe(30):
             assert is_back()
+            m1.status()  # this needs several connections at once
     print(f"{len(logins)} connections")
     assert len(logins) <= 12
     assert "no answer to the login for" in m1.log.read_text()
@@ -77,7 +88,7 @@ def test_server_gets_in_with_few_slow_logins(fleet: Callable[..., Fleet], postgr
 
 
 def test_requests_share_the_open_connections_while_logins_hang(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
-    m1 = fleet("m1", url=postgres.url())["m1"]
+    (m1,) = start(fleet, postgres, "m1")
     main = postgres.process_ids()[0]
 
     def write(number: int) -> int:
@@ -111,7 +122,7 @@ def eight_writers(servers: list[Server]) -> Iterator[list[int]]:
         each.result()
 
 
-def slow_down_commits(postgres: Postgres, database: str, seconds: float) -> None:
+def slow_down_commits(postgres: Postgres, seconds: float) -> None:
     """A deferred trigger runs in the commit, while the transaction has all its locks. It sleeps once for each transaction."""
     postgres.execute(
         f"""CREATE FUNCTION slow_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -119,19 +130,18 @@ def slow_down_commits(postgres: Postgres, database: str, seconds: float) -> None
             PERFORM set_config('test.has_slept', 'yes', true), pg_sleep({seconds});
           END IF;
           RETURN NULL;
-        END $$""",
-        database,
+        END $$"""
     )
     for table in ("config", "server", "takeover_standby", "environment"):
         trigger = f"AFTER INSERT OR UPDATE ON {table} INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow_commit()"
-        postgres.execute(f"CREATE CONSTRAINT TRIGGER slow_commit {trigger}", database)
+        postgres.execute(f"CREATE CONSTRAINT TRIGGER slow_commit {trigger}")
 
 
 @pytest.mark.parametrize("login_seconds", [0, 10])
 def test_lease_does_not_wait_behind_slow_writes(fleet: Callable[..., Fleet], postgres: Postgres, login_seconds: int) -> None:
     m1, *_ = servers = start_with_takeovers(fleet, postgres)
     epoch = m1.status()["epoch"]
-    slow_down_commits(postgres, "sso1", 2)
+    slow_down_commits(postgres, 2)
     with postgres.session() as session:
         session(f"ALTER SYSTEM SET pre_auth_delay = {login_seconds}")
         session("SELECT pg_reload_conf()")
@@ -150,7 +160,7 @@ def test_lease_does_not_wait_behind_slow_writes(fleet: Callable[..., Fleet], pos
 def test_master_with_a_lapsing_lease_does_not_blame_the_network(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
     m1, *_ = servers = start_with_takeovers(fleet, postgres)
     epoch = m1.status()["epoch"]
-    slow_down_commits(postgres, "sso1", 3.3)
+    slow_down_commits(postgres, 3.3)
     steps = set()
     for _ in observe(40):
         steps.add(m1.call("GET", "/v1/health")[1].get("state"))

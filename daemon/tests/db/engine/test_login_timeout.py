@@ -16,7 +16,7 @@ from sqlalchemy import select
 from waiting import wait_for
 
 from ssod.db.database import Database
-from ssod.db.engine import create_database_engine, primary
+from ssod.db.engine import create_database_engine, port_probe, primary
 from ssod.db.engine.silence import SilenceLimit
 from ssod.errors import DatabaseUnavailable
 from ssod.system.backoff import Backoff
@@ -70,6 +70,7 @@ def read_error(database: Database) -> str:
 
 def test_callers_share_one_login_and_pause_after_its_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(primary, "LOGIN_BACKOFF", Backoff(600, 600))
+    monkeypatch.setattr(port_probe, "PROBE_BACKOFF", Backoff(600, 600))
     with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor(8) as threads:
         url = f"postgresql+psycopg://ssod@127.0.0.1:{silent.getsockname()[1]}/sso?connect_timeout=3"
         database = Database(create_database_engine(url, login_wait=0.05))

@@ -1,21 +1,13 @@
 """Logs in to one host of a PostgreSQL URL, and finds out whether it is the primary. Everything here blocks."""
 
-import errno
-import os
 import select
-import socket
 import time
 import traceback
-from contextlib import ExitStack
 from typing import Any
 
 import psycopg
 from psycopg.conninfo import timeout_from_conninfo
 
-# If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
-# add a new attempt after DB_PORT_PROBE_INTERVAL, and give up after DB_PORT_PROBE_ATTEMPTS of them (seconds).
-DB_PORT_PROBE_INTERVAL = 0.4
-DB_PORT_PROBE_ATTEMPTS = 3
 # The time for the login and the first query, if the URL has no `connect_timeout` (seconds).
 LOGIN_TIMEOUT = 30
 
@@ -81,39 +73,3 @@ def _is_in_recovery(connection: psycopg.Connection[Any], deadline: float) -> boo
         if result.status != psycopg.pq.ExecStatus.TUPLES_OK:
             raise psycopg.OperationalError(result.get_error_message())
         answer = result.get_value(0, 0)
-
-
-def has_ended(connection: psycopg.Connection[Any]) -> bool:
-    """Whether the database has closed a connection that was never used. It sends nothing else on such a connection."""
-    poller = select.poll()
-    poller.register(connection.fileno(), select.POLLIN)
-    return bool(poller.poll(0))
-
-
-def probe_port(attempt: Parameters) -> None:
-    """Check that the port answers, because the driver would take longer to notice a dead host. Raises the driver's exception."""
-    if not (address := attempt.get("hostaddr")):
-        return  # a unix socket
-    try:
-        error = _connect_to_port(address, attempt.get("port") or 5432)
-    except OSError as failure:
-        raise psycopg.OperationalError(describe_failure(attempt, failure.strerror or failure)) from None
-    if error != 0:
-        why = os.strerror(error) if error else f"no answer within {DB_PORT_PROBE_ATTEMPTS * DB_PORT_PROBE_INTERVAL:.1f} s"
-        raise psycopg.OperationalError(describe_failure(attempt, why))
-
-
-def _connect_to_port(address: str, port: str | int) -> int | None:
-    """The errno of the first attempt that ends, 0 for a success, or None. Earlier attempts go on: the host may be far away."""
-    family, *_unused, endpoint = socket.getaddrinfo(address, port, type=socket.SOCK_STREAM)[0]
-    probes, poller = {}, select.poll()
-    with ExitStack() as stack:
-        for _attempt in range(DB_PORT_PROBE_ATTEMPTS):
-            probe = stack.enter_context(socket.socket(family, socket.SOCK_STREAM | socket.SOCK_NONBLOCK))
-            if (error := probe.connect_ex(endpoint)) != errno.EINPROGRESS:
-                return error
-            probes[probe.fileno()] = probe
-            poller.register(probe, select.POLLOUT)
-            if ended := poller.poll(DB_PORT_PROBE_INTERVAL * 1000):
-                return probes[ended[0][0]].getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-    return None

@@ -7,6 +7,7 @@ Each host gets one login at a time, in the background. The login goes on when it
 the connection. So a slow database is reached in the end, and its load does not grow with the number of callers.
 """
 
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -22,11 +23,10 @@ from ssod.db.engine.host_login import (
     Parameters,
     TimedConnection,
     describe_failure,
-    has_ended,
     log_in,
-    probe_port,
 )
 from ssod.db.engine.pool import LOGIN_IS_RUNNING, leave_login_if_pool_has_connection
+from ssod.db.engine.port_probe import is_login_overtaken, is_readable, open_probe
 from ssod.db.response_times import SLOW_SECONDS
 from ssod.system.backoff import Backoff
 from ssod.system.dns_cache import shared_dns_cache
@@ -35,6 +35,8 @@ from ssod.system.dns_cache import shared_dns_cache
 NEXT_HOST_DELAY = 2.0
 # A caller that waits for a login checks this often whether another connection has become free (seconds).
 POOL_CHECK_INTERVAL = 0.02
+# If logins are slow, a caller waits this long for such a connection before it begins one (seconds).
+POOL_WAIT_BEFORE_SLOW_LOGIN = 0.25
 # Close a new connection that nobody has taken within this time (seconds).
 UNCLAIMED_SECONDS = 5.0
 # The pauses after logins that have timed out. A refusal causes none, so that the database is used as soon as it is back.
@@ -45,7 +47,7 @@ Endpoint = tuple[Any, ...]
 
 @dataclass
 class _Login:
-    """It ends with an `error`, or with a `connection`. It `is_used_up` when a caller has taken that, or when it is closed."""
+    """It ends with an `error`, or with a `connection`. It `is_used_up` when a caller has taken that, or when it is given up."""
 
     attempt: Parameters = field(repr=False)
     backoff: Backoff
@@ -54,6 +56,7 @@ class _Login:
     error: Exception | None = None
     is_used_up: bool = False
     was_slow: bool = False
+    has_ended: threading.Event = field(default_factory=threading.Event)
 
 
 class PrimaryConnector:
@@ -79,6 +82,7 @@ class PrimaryConnector:
         asked: list[_Login] = []
         deadline = 0.0
         with self._changed:
+            self._wait_for_pool_if_logins_are_slow()
             while (connection := self._take_connection(asked)) is None:
                 now, have_all_failed = time.monotonic(), all(each.error for each in asked)
                 if any(each.is_used_up for each in asked):
@@ -94,12 +98,19 @@ class PrimaryConnector:
                     self._changed.wait(POOL_CHECK_INTERVAL)
         return connection
 
+    def _wait_for_pool_if_logins_are_slow(self) -> None:
+        last = self._logins.get(self._last_primary or ())
+        deadline = time.monotonic() + POOL_WAIT_BEFORE_SLOW_LOGIN
+        while last is not None and last.was_slow and last.is_used_up and time.monotonic() < deadline:
+            leave_login_if_pool_has_connection()
+            self._changed.wait(POOL_CHECK_INTERVAL)
+
     def _take_connection(self, asked: list[_Login]) -> TimedConnection | None:
         for login in asked:
             if (connection := login.connection) is not None:
                 login.connection, login.is_used_up = None, True
                 self._changed.notify_all()
-                if not has_ended(connection):
+                if not is_readable(connection.fileno()):  # otherwise, the database has ended it since
                     self._last_primary = _endpoint(login.attempt)
                     return connection
                 connection.close()
@@ -111,29 +122,39 @@ class PrimaryConnector:
         if last is not None and not last.is_used_up and (last.error is None or time.monotonic() < last.backoff.at):
             return last
         login = self._logins[_endpoint(attempt)] = _Login(attempt, last.backoff if last else LOGIN_BACKOFF)
-        # PostgreSQL starts a process even for the probe. A host that is slow does not need that.
-        probes = last is None or not last.was_slow
+        # PostgreSQL starts a process even for the probe. A host that is known to be slow does not need that.
+        probes = bool(attempt.get("hostaddr")) and not (last and last.was_slow)
         threading.Thread(target=self._run, args=(login, arguments, may_be_standby, probes), name="ssod-login", daemon=True).start()
         return login
 
     def _run(self, login: _Login, arguments: tuple[Any, ...], may_be_standby: bool, probes: bool) -> None:
         try:
             if probes:
-                probe_port(login.attempt)
+                threading.Thread(target=self._give_up_if_overtaken, args=(login, open_probe(login.attempt)), daemon=True).start()
             connection = log_in(arguments, login.attempt, may_be_standby=may_be_standby)
         except Exception as error:
             with self._changed:
-                login.error, login.was_slow = error.with_traceback(None), isinstance(error, LoginTimedOut)
-                login.backoff = login.backoff.after_failure(time.monotonic()) if login.was_slow else LOGIN_BACKOFF
+                login.error = error.with_traceback(None)
+                login.backoff = login.backoff.after_failure(time.monotonic()) if isinstance(error, LoginTimedOut) else LOGIN_BACKOFF
                 self._changed.notify_all()
             return
+        finally:
+            login.has_ended.set()
         with self._changed:
             login.connection, login.backoff = connection, LOGIN_BACKOFF
             login.was_slow = connection.login_seconds >= SLOW_SECONDS["login"]
             self._changed.notify_all()
-            if not self._changed.wait_for(lambda: login.is_used_up, UNCLAIMED_SECONDS):
-                login.connection, login.is_used_up = None, True
-                connection.close()
+            self._changed.wait_for(lambda: login.is_used_up, UNCLAIMED_SECONDS)
+            unclaimed, login.connection, login.is_used_up = login.connection, None, True
+        if unclaimed is not None:
+            unclaimed.close()
+
+    def _give_up_if_overtaken(self, login: _Login, first_probe: socket.socket) -> None:
+        with first_probe:
+            is_overtaken = is_login_overtaken(login.attempt, first_probe, login.has_ended)
+        with self._changed:
+            login.is_used_up |= is_overtaken and not login.has_ended.is_set()
+            self._changed.notify_all()
 
 
 def _summarize(unresolved: list[psycopg.Error], asked: list[_Login]) -> Exception:
