@@ -49,7 +49,7 @@ def observe(seconds: float) -> Iterator[None]:
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         yield
-        time.sleep(0.05)
+        time.sleep(0.05)  # between two observations
 
 
 def start_with_takeovers(fleet: Callable[..., Fleet], postgres: Postgres) -> list[Server]:
@@ -178,9 +178,9 @@ def test_servers_recover_after_two_minutes_with_little_cpu(fleet: Callable[..., 
         pauses = random.Random(seed)  # noqa: S311  a seeded test
         while time.monotonic() < deadline:
             stop()
-            time.sleep(pauses.uniform(0.5, 5.5))
+            time.sleep(pauses.uniform(0.5, 5.5))  # the process gets no CPU
             resume()
-            time.sleep(0.02)
+            time.sleep(0.02)  # the process runs
 
     switches = [(partial(each.send, signal.SIGSTOP), partial(each.send, signal.SIGCONT)) for each in servers]
     with ThreadPoolExecutor(4) as threads:
