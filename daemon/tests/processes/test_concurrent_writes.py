@@ -82,7 +82,8 @@ def test_writers_reuse_their_connections_and_give_them_back(pair: Fleet) -> None
 
         before = count("sessions")
         assert run_concurrently([partial(work, writer) for writer in range(8)]) == [list(range(1, 41))] * 8
-        wait_for(lambda: count("numbackends") <= 1 + 2 * (IDLE_CONNECTIONS + 1), "each server has its three connections again")
+        usual = 2 * (IDLE_CONNECTIONS + 1) + 1  # three for each server, and one for the master's lease
+        wait_for(lambda: count("numbackends") <= 1 + usual, "the servers have their usual connections again")
         assert count("sessions") - before <= 3 * WRITING_CONNECTIONS
 
 

@@ -192,7 +192,7 @@ class Failover:
         if self._left:
             if self.address and time.monotonic() - self._attempt_started >= FAILOVER_CONNECT_TIMEOUT * 0.9:  # timers are not exact
                 self._cut_short.append(self.address)
-        elif self._seconds_left() > FAILOVER_CONNECT_TIMEOUT and all(isinstance(each, Unreachable) for _, each in self._failures):
+        elif self._seconds_left() > FAILOVER_CONNECT_TIMEOUT and all(isinstance(each[1], Unreachable) for each in self._failures):
             self._left, self._is_second_round = self._cut_short, True
 
     def _summarize(self) -> Response:

@@ -86,8 +86,9 @@ class PostgresChangeListener:
     """Listens for PostgreSQL's notifications, on a connection that is used for nothing else."""
 
     def __init__(self, database: Database) -> None:
+        assert isinstance(database.engine.pool, ConnectionPool)  # noqa: S101  every engine for PostgreSQL has it
         connection: psycopg.Connection[Any]
-        connection, info = cast("ConnectionPool", database.engine.pool).open_own_connection()
+        connection, info = database.engine.pool.open_own_connection()
         self._schema: str = info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
         self._transaction = ""
