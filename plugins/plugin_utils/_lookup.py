@@ -133,13 +133,13 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
 
 def _find_mock_values(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> MockValues | None:
     from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import find_mock_values, refuse_mock_values
-    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import probe_real_setup
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import find_real_host
 
     mock = find_mock_values(variables, lookup._templar.template)
     if mock and lookup.get_option("servers"):
         raise refuse_mock_values(["the option servers names an SSO server"])
-    if mock and (path := probe_real_setup(variables, lookup._templar.template)):
-        raise refuse_mock_values([f"this host is a real client or server: it has {path}"])
+    if mock and (reason := find_real_host(variables, lookup._templar)):
+        raise refuse_mock_values([reason])
     return mock
 
 

@@ -4,13 +4,14 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Finds out for a lookup whether its host is a real client or server. A lookup has no connection, so a second Ansible asks the host."""
+"""Finds out for a lookup whether a host of its task is a real client or server. A lookup has no connection, so a second Ansible asks."""
 
 from __future__ import annotations
 
 import contextlib
 import hashlib
 import json
+import multiprocessing
 import os
 import pathlib
 import re
@@ -21,9 +22,17 @@ import tempfile
 import typing as t
 
 from ansible import constants as C
+from ansible import context
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import REAL_SETUP_PATHS, find_real_setup
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+
+if t.TYPE_CHECKING:
+    from ansible.playbook.play import Play
+    from ansible.playbook.task import Task
+    from ansible.template import Templar
+
+Variables = t.Mapping[str, t.Any]
 
 # Passwords are left out, because the variables go into a file.
 CONNECTION_VARIABLE = re.compile(r"ansible_(connection|(\w+_)?(host|port|user|args|key_file))")
@@ -36,15 +45,72 @@ PROBE_SETTINGS = {
 }
 
 
-def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> str:
+class Target(t.NamedTuple):
+    """A host that may get the value of a lookup. `defaults` are the connection variables that apply unless `variables` has them."""
+
+    name: str
+    variables: Variables
+    defaults: Variables
+
+
+def find_real_host(variables: Variables, templar: Templar) -> str:
+    """Say which host of the lookup's task is a real one, or return "". Raises SsodError if a host does not answer."""
+    for target in _list_targets(variables):
+        own_templar = templar.copy_with_new_env(available_variables=target.variables)
+        if path := probe_real_setup(target, own_templar.template):
+            return f"{target.name or 'this host'} is a real client or server: it has {path}"
+    return ""
+
+
+def _list_targets(variables: Variables) -> t.Iterator[Target]:
+    """The host of the task counts even if the task runs elsewhere, because it gets the facts and the registered result."""
+    own = Target(variables.get("inventory_hostname", ""), variables, {})
+    # Only a private API leads from a lookup to its task.
+    worker = multiprocessing.current_process()
+    task, task_vars = getattr(worker, "_task", None), getattr(worker, "_task_vars", {})
+    if task is None:
+        yield own
+        return
+    # Ansible puts the connection of the task into `variables`. With delegation, they mix the settings of two hosts.
+    runs_elsewhere = task.delegate_to or task.connection in ("local", "ansible.builtin.local")
+    is_of_other_host = own.name != task_vars["inventory_hostname"]  # as in hostvars[HOST].password
+    if is_of_other_host or not runs_elsewhere:
+        yield own
+    if is_of_other_host or runs_elsewhere:
+        yield Target(task_vars["inventory_hostname"], task_vars, _read_keywords(task.get_play()))
+    delegates = variables.get("ansible_delegated_vars") or task_vars.get("ansible_delegated_vars")
+    if task.delegate_to and not delegates:
+        delegates = _list_possible_delegates(task.delegate_to, task_vars)
+    for name, each in (delegates or {}).items():
+        yield Target(name, each, _read_keywords(task))
+
+
+def _list_possible_delegates(delegate_to: str, task_vars: Variables) -> dict[str, Variables]:
+    """Ansible evaluates the items of a loop before `delegate_to`. If that is a template, it may name any host."""
+    names = [*task_vars["groups"]["all"], "localhost"] if "{" in delegate_to else [delegate_to]
+    hostvars = task_vars["hostvars"]
+    return {name: hostvars[name] if name in hostvars else {} for name in names}  # noqa: SIM401  `get` ignores its default
+
+
+def _read_keywords(play_or_task: Play | Task) -> Variables:
+    return {
+        "ansible_connection": play_or_task.connection,
+        "ansible_user": play_or_task.remote_user,
+        "ansible_port": play_or_task.port,
+        "ansible_private_key_file": context.CLIARGS.get("private_key_file"),
+    }
+
+
+def probe_real_setup(target: Target, evaluate: t.Callable[[t.Any], t.Any]) -> str:
     """Like `find_real_setup`, on the host. Raises SsodError if the host does not answer."""
     connection = {}
-    for name in filter(CONNECTION_VARIABLE.fullmatch, list(variables)):
-        with contextlib.suppress(AnsibleError):  # it needs a later task
-            connection[name] = evaluate(variables[name])
-    if str(connection.get("ansible_connection")).endswith("local") or "inventory_hostname" not in variables:
+    for variables in (target.defaults, target.variables):
+        for name in filter(CONNECTION_VARIABLE.fullmatch, list(variables)):
+            with contextlib.suppress(AnsibleError):  # it needs a later task
+                connection[name] = evaluate(variables[name])
+    if str(connection.get("ansible_connection")).endswith("local") or not target.name:
         return find_real_setup()
-    hosts = {variables["inventory_hostname"]: {name: value for name, value in connection.items() if isinstance(value, str | int)}}
+    hosts = {target.name: {name: value for name, value in connection.items() if isinstance(value, str | int)}}
     inventory = json.dumps({"all": {"hosts": hosts}}, sort_keys=True)
     # Ansible removes this directory after the run.
     answer = pathlib.Path(C.DEFAULT_LOCAL_TMP, f"holdfast-mock-{hashlib.sha256(inventory.encode()).hexdigest()}")
@@ -53,7 +119,7 @@ def probe_real_setup(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.A
     if (found := _ask_host(inventory)) is None:
         raise SsodError(
             "not-allowed",
-            f"sso_mock_values is refused: {variables['inventory_hostname']} does not answer a second Ansible, so it may be a real client",
+            f"sso_mock_values is refused: {target.name} does not answer a second Ansible, so it may be a real client",
             "start the test host first, and let Ansible log in to it without a password",
         )
     with contextlib.suppress(FileExistsError):

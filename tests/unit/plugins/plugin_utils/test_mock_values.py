@@ -10,6 +10,7 @@ import base64
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import typing as t
@@ -19,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, make_mock_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values
-from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import probe_real_setup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import Target, probe_real_setup
 from ansible_collections.holdfast.sso.tests.unit.support.rig import run_module
 
 VALUES = {"billing/db": {"password": "it's", "key": "AP8="}, "billing/odd": {"port": 5432}, "tax": {"external_id": "A1", "credentials": {"pin": "1"}}}
@@ -43,7 +44,7 @@ def test_variable_is_refused_in_a_run_that_may_be_real(monkeypatch: pytest.Monke
 
 def test_lookup_refuses_a_host_that_it_cannot_ask() -> None:
     with pytest.raises(SsodError, match="web1 does not answer"):
-        probe_real_setup({"inventory_hostname": "web1", "ansible_connection": "no_such_plugin"}, lambda value: value)
+        probe_real_setup(Target("web1", {"ansible_connection": "no_such_plugin"}, {}), lambda value: value)
 
 
 def test_lookups_give_no_test_value_to_a_real_host_or_in_place_of_a_named_server(tmp_path: pathlib.Path) -> None:
@@ -59,6 +60,42 @@ def test_lookups_give_no_test_value_to_a_real_host_or_in_place_of_a_named_server
     config, credential, with_server = (line for line in printed.splitlines() if line.startswith("fatal:"))
     assert "is a real client or server" in config and "is a real client or server" in credential
     assert "the option servers names an SSO server" in with_server
+
+
+@pytest.mark.medium
+def test_lookup_asks_each_host_that_a_delegated_task_gives_its_value_to(tmp_path: pathlib.Path) -> None:
+    ssh = tmp_path / "ssh"  # only the host at real.invalid answers the probe as a real client does
+    ssh.write_text('#!/bin/sh\ncase "$*" in *real.invalid*) echo found /etc/ssoctl/tls ;; esac; echo found no more\n')
+    ssh.chmod(0o755)
+    hosts = {"web1": {"address": "real.invalid"}, "test1": {"address": "test.invalid"}}
+    lookup = "{{ lookup('holdfast.sso.config', 'billing/db', field='password') }}"
+    shared = {"ansible_host": "{{ address }}", "sso_mock_values": VALUES, "password": lookup}
+    (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts, "vars": shared}}))
+    show, loop = {"debug": {"msg": lookup}}, {"debug": {"msg": "{{ item }}"}, "loop": [lookup]}
+    of_localhost = {"debug": {"msg": "{{ hostvars.localhost.password }}"}}
+    cases = [
+        ("localhost", show | {"delegate_to": "web1"}, "refused"),
+        ("localhost", show | {"delegate_to": "test1"}, "given"),
+        ("test1", show | {"delegate_to": "web1"}, "refused"),
+        ("test1", show | {"delegate_to": "localhost"}, "given"),
+        ("test1", show | {"delegate_to": "{{ item }}", "loop": ["test1", "web1", "localhost"]}, "given refused given"),
+        ("test1", loop | {"delegate_to": "web1"}, "refused"),
+        ("test1", loop | {"delegate_to": "localhost"}, "given"),
+        ("test1", loop | {"delegate_to": "{{ 'web1' if item else 'test1' }}"}, "refused"),
+        ("test1", of_localhost | {"delegate_to": "web1"}, "refused"),
+        ("test1", of_localhost, "given"),
+        ("web1", of_localhost, "refused"),
+        ("web1", show | {"delegate_to": "localhost"}, "refused"),
+        ("web1", show | {"connection": "local"}, "refused"),
+    ]
+    plays = [{"hosts": host, "gather_facts": False, "tasks": [task | {"ignore_errors": True}]} for host, task, _expected in cases]
+    (tmp_path / "play.json").write_text(json.dumps(plays))
+    environment = os.environ | {"HOME": str(tmp_path), "HOLDFAST_MOCK": "1", "ANSIBLE_SSH_EXECUTABLE": str(ssh)}
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json"]
+    printed = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False).stdout
+    results = [re.findall(r"^(ok):|^(?:fatal|failed):.*web1 is a real", each, re.MULTILINE) for each in printed.split("PLAY [")[1:]]
+    seen = [" ".join("given" if is_ok else "refused" for is_ok in each) for each in results]
+    assert seen == [expected for _host, _task, expected in cases], printed
 
 
 @pytest.mark.parametrize("path", ["/etc/ssod", "/etc/ssoctl/tls"])
