@@ -156,6 +156,6 @@ def _check_place(delivery: Delivery) -> Iterator[str]:
     properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
     if delivery.action.verb == "restart" and (refusal := next((each for each in _REFUSALS if properties.get(each) == "yes"), "")):
         yield f"{unit} cannot be restarted, because it has {refusal}=yes. Next: use reload, or name the unit that starts it"
-    directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") == "no" else []
+    directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") != "yes" else []
     if any(dest.is_relative_to(PurePath("/run", each)) for each in directories):
         yield f"systemd deletes this file whenever {unit} stops. Next: use another directory, or set RuntimeDirectoryPreserve=yes"
