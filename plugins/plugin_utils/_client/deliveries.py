@@ -27,7 +27,8 @@ SECONDS_PER_UNIT = {"": 1, "s": 1, "m": 60, "h": 3600}
 UNWRITABLE_DIRECTORIES = ("/tmp/", "/var/tmp/", "/dev/", "/proc/", "/sys/", "/var/lib/ssod/")  # noqa: S108
 
 NAME = r"[A-Za-z0-9][A-Za-z0-9._-]*"
-UNIT_PATTERN = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_:.@-]*")
+# systemd-escape writes other characters with a backslash, as in mnt-team\x2dshare.mount.
+UNIT_PATTERN = re.compile(r"[A-Za-z0-9_:\\][A-Za-z0-9_:.@\\-]*")
 UNIT_TYPES = ("service", "socket", "target", "timer", "mount", "path")
 
 

@@ -16,7 +16,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CREDENTIALS_DIRECTORY, UNITS_DIRECTORY
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import SECTIONS, document_entry
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import SECTIONS, credential_path, document_entry
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import VARIABLE, MockValues
 
 DAEMON_SOURCE = pathlib.Path(__file__).resolve().parents[3] / "daemon/src"
@@ -66,5 +66,5 @@ def _with_content(entry: t.Mapping[str, t.Any], content: bytes) -> dict[str, t.A
 def list_credential_files(name: str) -> list[str]:
     """The drop-in and the file of the delivery with this name. The first real delivery to the host removes both."""
     unit, _colon, credential = name.rpartition(":")
-    paths = [f"{UNITS_DIRECTORY}/{unit}.d/holdfast-credentials-mock-{credential}.conf", f"{CREDENTIALS_DIRECTORY}/{unit}/{credential}"]
+    paths = [f"{UNITS_DIRECTORY}/{unit}.d/holdfast-credentials-mock-{credential}.conf", credential_path(CREDENTIALS_DIRECTORY, unit, credential)]
     return [] if name.startswith("/") else paths

@@ -68,10 +68,15 @@ def _dropin_path(unit: str, name: str) -> str:
     return f"{UNITS_DIRECTORY}/{unit}.d/{name.replace('.conf', '_instance.conf') if is_instance else name}"
 
 
+def credential_path(directory: str, unit: str, credential: str) -> str:
+    """systemd 257 cannot load a credential whose path has a backslash. No unit has a plus sign in its name."""
+    return os.path.join(directory, unit.replace("\\", "+"), credential)
+
+
 def document_entry(delivery: Delivery, text: str, credentials_directory: str) -> dict[str, t.Any]:
     entry: dict[str, t.Any] = {name: value for name, value in delivery.items() if name != "value"}
     if delivery["credential"]:
         value = delivery["value"] if "|" in delivery["value"] else f"{delivery['value']}|raw"
-        return entry | {"template": [f"@sso({value})"], "dest": f"{credentials_directory}/{delivery['unit']}/{delivery['credential']}"}
+        return entry | {"template": [f"@sso({value})"], "dest": credential_path(credentials_directory, delivery["unit"], delivery["credential"])}
     # An editor on Windows may add a byte order mark, which most programs on Linux refuse.
     return entry | {"template": text.removeprefix("\ufeff").splitlines(keepends=True)}

@@ -18,7 +18,7 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, make_mock_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import MockFiles, list_credential_files, make_mock_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values
 from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import Target, probe_real_setup
 from ansible_collections.holdfast.sso.tests.unit.support.rig import run_module
@@ -113,6 +113,12 @@ def test_environment_alone_changes_nothing(monkeypatch: pytest.MonkeyPatch) -> N
 
 def test_mapping_has_the_form_of_a_real_one() -> None:
     assert MockValues(VALUES).get("applications", "tax", "credentials").items() >= VALUES["tax"].items()
+
+
+def test_removal_finds_the_files_of_a_credential_for_an_escaped_unit() -> None:
+    deliveries, _errors = read_deliveries([{"credential": "key", "value": "billing/db/key", "unit": r"vpn@head\x2doffice"}], [])
+    written = {each["dest"] for each in make_mock_files(deliveries, {}, MockValues(VALUES)).files}
+    assert written == set(list_credential_files(deliveries[0]["name"]))
 
 
 def make_file(text: str) -> MockFiles:

@@ -62,6 +62,16 @@ def test_instance_keeps_the_dropin_of_its_template_and_each_type_gets_its_sectio
     }
 
 
+@pytest.mark.parametrize("unit", [r"mnt-team\x2dshare.mount", r"vpn@head\x2doffice.service", r"\x2ehidden.service"])
+def test_escaped_unit_name_keeps_its_backslash_except_in_the_path_of_a_credential(templates: pathlib.Path, unit: str) -> None:
+    planned = plan(templates, CREDENTIAL | {"unit": unit, "restart": unit})
+    (entry,) = json.loads(planned["document"])["deliveries"]
+    assert (entry["name"], entry["action"]["unit"]) == (f"{unit}:password", unit)
+    (dropin,) = (text for path, text in planned["unit_files"].items() if path.startswith(f"/etc/systemd/system/{unit}.d/"))
+    assert dropin.endswith(f"LoadCredentialEncrypted=password:{entry['dest']}\n")
+    assert "\\" not in entry["dest"]
+
+
 def test_template_loses_only_its_byte_order_mark(templates: pathlib.Path) -> None:
     assert json.loads(plan(templates, FILE)["document"])["deliveries"][0]["template"] == ["a\n", "b"]
 
