@@ -20,7 +20,7 @@ _SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
 _YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
 _YAML_SCALAR_START = re.compile(r"[:-][ \t]+$")
 _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
-_NGINX_DOLLAR = re.compile(r"^\s*geo\s+\$sso_dollar\b", re.MULTILINE)
+_NGINX_DOLLAR = re.compile(r"^[^\S\n]*geo\s+\$sso_dollar\b", re.MULTILINE)
 
 Values = Mapping["ConfigName", Mapping[str, str]]
 
