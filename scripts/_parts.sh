@@ -25,6 +25,7 @@ use() {
 # part NAME: run it.
 part() {
   case $1 in
+    medium-daemon) _use_compose; _pytest "$1" --tier medium ;;
     quick-* | medium-* | slow-*) _pytest "$1" --tier "${1%-*}" ;;
     unit-*) _pytest "$1" ;;
     python-*) _python "${1#python-}" ;;
@@ -45,6 +46,15 @@ _conda_python() {
   local prefix=$PROJECT/.cache/python-$1
   [ -x "$prefix/bin/python" ] || step "install Python $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "python=$1" || return
   echo "$1 $prefix/bin/python"
+}
+
+# The tests of env files need Docker Compose 2 or newer, but no engine. Debian 12 has only version 1.
+_use_compose() {
+  local prefix=$PROJECT/.cache/compose
+  command -v micromamba >/dev/null || return 0
+  [ -x "$prefix/bin/docker-compose" ] ||
+    step "install Docker Compose" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "docker-compose>=2"
+  PATH=$prefix/bin:$PATH
 }
 
 # Only ansible-core 2.22 and later hide secrets in the output, and the other parts use the oldest Ansible.
@@ -83,6 +93,7 @@ _python() {
   python=$(_conda_python "$1")
   use "$python"
   need_ssod
+  _use_compose
   _pytest "python$1-daemon" -m "not slow"
 }
 
@@ -95,6 +106,7 @@ _use_database_programs() {
   for package in "$@"; do
     step "install $package" micromamba create --yes --prefix "$PROGRAMS/${package%=*}" --override-channels -c conda-forge "$package"
   done
+  _use_compose
   export HOLDFAST_POSTGRESQL=$PROGRAMS/postgresql/bin
 }
 

@@ -26,6 +26,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}  # some tests check out earlier releases
+      - uses: mamba-org/setup-micromamba@v2  # it installs Docker Compose
+        with: {init-shell: none}
       - uses: ./.github/actions/test
         with:
           name: ${{ matrix.name }}

@@ -62,6 +62,13 @@ def _has_user_namespaces() -> bool:
     return unshare is not None and subprocess.run([unshare, "-Urm", "true"], capture_output=True, check=False).returncode == 0
 
 
+def _has_compose() -> bool:
+    """Version 1, which Debian 12 has, reads env files differently. It calls itself "docker-compose"."""
+    compose = find_program("docker-compose")
+    version = subprocess.run([compose, "version"], capture_output=True, check=False).stdout if compose else b""
+    return version.startswith(b"Docker Compose")
+
+
 def _may_create_control_groups() -> bool:
     return any(os.access(f"{place}/cgroup.procs", os.W_OK) for place in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup"))
 
@@ -70,6 +77,7 @@ def _may_create_control_groups() -> bool:
 FEATURES: dict[str, tuple[Callable[[], bool], str]] = {
     "root": (lambda: os.geteuid() == 0, "run the tests as root"),
     "control groups": (_may_create_control_groups, "mount /sys/fs/cgroup for writing"),
+    "Docker Compose": (_has_compose, "install docker-compose 2 or newer, or micromamba for scripts/test"),
     "IPv6": (_has_ipv6, "give the loopback interface the address ::1"),
     "user namespaces": (_has_user_namespaces, "let this user run `unshare -Urm true`"),
 }

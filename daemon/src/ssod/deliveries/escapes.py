@@ -10,6 +10,8 @@ from urllib.parse import quote
 
 # nginx has no escape for a dollar sign. A template can define this variable instead.
 NGINX_DOLLAR = 'geo $sso_dollar { default "$"; }'
+# Docker Compose or python-dotenv does not read these literally, even in single quotes.
+NOT_IN_ENV_QUOTES = re.compile(r"['\r]|\\\\|\\\Z|\$\{")
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
 # These have a meaning in at least one common format.
@@ -42,6 +44,7 @@ class Place(NamedTuple):
     is_in_url: bool = False
     is_in_query: bool = False
     is_whole_scalar: bool = False
+    is_whole_env_value: bool = False
     field_number: int = 0
     block_header: str = ""
     has_nginx_dollar: bool = False
@@ -87,6 +90,15 @@ def _shell(value: str, _place: Place) -> str:
     return shlex.quote(value)
 
 
+def _env(value: str, _place: Place) -> str:
+    """Docker Compose, python-dotenv, systemd and a shell all read the result in the same way."""
+    _refuse(r"[\0\r]|\$\{|\\\Z", value, "it has a NUL, a carriage return, ${ or a last backslash, which |env cannot write")
+    if not NOT_IN_ENV_QUOTES.search(value):
+        return f"'{value}'"
+    _refuse("[$`]", value, "|env cannot write $ or ` together with a single quote or two backslashes in a row")
+    return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
+
+
 def _pgpass(value: str, _place: Place) -> str:
     _refuse(r"[\0\n\r]|\A\Z", value, "it is empty, or has a line break or a NUL, which a password file cannot have")
     return re.sub(r"[\\:]|\A[*#]", r"\\\g<0>", value)
@@ -124,6 +136,7 @@ ESCAPES: dict[str, Callable[[str, Place], str | bytes]] = {
     "xml": _xml,
     "url": lambda value, _place: quote(value, safe=""),
     "shell": _shell,
+    "env": _env,
     "pgpass": _pgpass,
     "properties": _properties,
     "nginx": _nginx,

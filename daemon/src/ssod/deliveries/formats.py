@@ -5,20 +5,23 @@ A value is refused only if it is certain to be misread. Otherwise, the file may 
 
 import os
 import re
+import shlex
 from typing import Literal, NamedTuple
 
-from ssod.deliveries.escapes import Place
+from ssod.deliveries.escapes import NOT_IN_ENV_QUOTES, Place
 
-Format = Literal["pgpass", "yaml", "properties", "nginx", "shell", ""]
+Format = Literal["pgpass", "yaml", "properties", "nginx", "env", "shell", ""]
 
 _FORMATS: dict[Format, str] = {
     "pgpass": r"/([^/]*\.)?pgpass(\.conf)?$",
     "yaml": r"\.ya?ml$",
     "properties": r"\.properties$",
     "nginx": r"/(nginx|openresty)(/.*)?\.conf$|/nginx/(sites-\w+|snippets)/",
-    "shell": r"\.(sh|bash|env)$|^/etc/(default|sysconfig)/",
+    "env": r"\.env$|/\.env\.(?!(sh|bash|json|toml)$)[^/]*$",
+    "shell": r"\.(sh|bash)$|^/etc/(default|sysconfig)/",
 }
 _PGPASS_PASSWORD_FIELD = 4
+_SPECIAL_IN_SHELL = re.compile(r"[$`\x00-\x1f\x7f-\x9f\u2028\u2029]")
 # YAML 1.1 or 1.2 reads these as a number, a date, a truth value or null, or as syntax.
 _SPECIAL_IN_YAML = re.compile(
     r"[-+]?(0[xob][\da-f_]+|\.?\d[\d_.:]*(e[-+]?\d+)?|\.inf|\.nan)|\d{4}-\d\d?-\d\d?(t.*)?|y|n|yes|no|on|off|true|false|null|[-~=?]|[*!%@,].*|.*:",
@@ -42,6 +45,10 @@ def find_misreading(file_format: Format, escape: str, place: Place, value: str) 
         return _check_lines(file_format, escape, place, value)
     if file_format == "nginx" and escape in ("json", "raw") and "$" in value:
         return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
+    if file_format in ("env", "shell") and escape in ("json", "raw") and place.quote != "'" and _SPECIAL_IN_SHELL.search(value):
+        return Misreading("its $, ` or control character may be misread, or run as a command. Use |env or |shell, without quotes")
+    if file_format == "env" and escape == "shell" and _is_misread_in_env_file(value, place):
+        return Misreading("Docker Compose and python-dotenv may not read the quotes of |shell as a shell does. Use |env")
     if escape in ("", "raw") and place.is_in_query and "+" in value:
         return Misreading("a server may read its plus sign as a space. Add |url")
     return _check_unescaped(file_format, escape, place, value) if escape in ("", "raw") else None
@@ -54,11 +61,15 @@ def _check_unescaped(file_format: Format, escape: str, place: Place, value: str)
         return Misreading("if this is a password file of PostgreSQL, the password ends at its colon. Add |pgpass, or |raw")
     if file_format == "properties" and re.search(r"\\|\A\s|[^\x00-\x7f]", value):
         return Misreading("Java may change its backslash, its first space, or a character outside of ASCII. Add |properties")
-    if file_format == "shell" and not place.quote and re.search("(^|:)~", value):
+    if file_format in ("env", "shell") and not place.quote and re.search("(^|:)~", value):
         return Misreading("a shell may read its tilde as a home directory. Add |shell")
     if file_format == "yaml" and place.is_whole_scalar and _is_misread_by_yaml(value):
         return Misreading('YAML may not read it as this text. Write "...|json", with the double quotes')
     return None
+
+
+def _is_misread_in_env_file(value: str, place: Place) -> bool:
+    return bool(NOT_IN_ENV_QUOTES.search(value)) if place.is_whole_env_value else shlex.quote(value) != value
 
 
 def _is_misread_by_yaml(value: str) -> bool:

@@ -20,6 +20,7 @@ _SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
 _YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
 _YAML_SCALAR_START = re.compile(r"[:-][ \t]+$")
 _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
+_ENV_LINE = re.compile(rf"[ \t]*(export[ \t]+)?[\w.-]+={_PLACEHOLDER.pattern}([ \t]+#[^@]*|\s*)")
 _NGINX_DOLLAR = re.compile(r"^[^\S\n]*geo\s+\$sso_dollar\b", re.MULTILINE)
 
 Values = Mapping["ConfigName", Mapping[str, str]]
@@ -133,7 +134,8 @@ def parse_template(text: str, dest: str = "") -> Template:
     has_nginx_dollar, above = bool(_NGINX_DOLLAR.search(text)), ""
     for number, line in enumerate(re.split(r"(?<=\n)", text), 1):
         header = _YAML_BLOCK_HEADER.search(above)
-        parts += _parse_line(line, number, Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar))
+        place = Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar)
+        parts += _parse_line(line, number, place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line))))
         above = line
     template = Template(tuple(part for part in parts if part), guess_format(dest))
     if not template.placeholders:
@@ -176,6 +178,8 @@ def _check_escape(placeholder: Placeholder, text: str) -> Placeholder:
         raise DeliveryError(f'line {line} has |{escape} outside of a string. Next: write "{text}", with the double quotes')
     if escape == "shell" and place.quote:
         raise DeliveryError(f"line {line} has |shell inside of quotes. Next: remove the quotes, because |shell adds its own")
+    if escape == "env" and not place.is_whole_env_value:
+        raise DeliveryError(f"line {line} has |env, which writes a whole value. Next: write NAME={text}, without quotes")
     if escape == "indent" and not (place.is_alone and place.indent):
         raise DeliveryError(f"line {line} has |indent. Next: put the placeholder on a line of its own, with spaces before it")
     return placeholder
