@@ -7,3 +7,4 @@ bugfixes:
   - deliveries - accept an escaped unit name, such as ``mnt-team\x2dshare.mount``.
   - deliveries - read a template with many blank lines in linear time.
   - deliveries - warn if a value with ``|shell``, ``|json`` or ``|raw`` may be misread or run as a command in an env file or a shell script.
+  - deliveries - warn if YAML may misread a value inside ``{...}`` or ``[...]``, such as ``ab,admin`` or ``012345``.

@@ -6,6 +6,7 @@ import base64
 import http.client
 import json
 import random
+import re
 import socket
 import subprocess
 import tomllib
@@ -106,6 +107,35 @@ def test_yaml_and_urls_read_each_unescaped_value_that_is_accepted(escape: str) -
     assert [parse_qs(urlsplit(each).query)["key"][0] for each in urls.values()] == list(urls)
 
 
+@pytest.mark.parametrize("escape", ["", "|raw"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "db: {user: app, password: VALUE}\n",
+        "db: [VALUE,other]\n",
+        "db: {url: x-VALUE-y}\n",
+        "db: {note: it's, a: '}', b: \"\\\"]\", password: VALUE, c: d}\n",
+        "db: { # }\r\n  a: [[b], {c: d}],\r\n\r\n  password: VALUE\r\n}\r\n",
+        "- [\n  a,\n  VALUE,\n  ]\n",
+    ],
+)
+def test_yaml_reads_each_value_in_brackets_that_is_accepted(text: str, escape: str) -> None:
+    values = [*random_values(), "ab,admin", "012345", "off", "1.10", "a?b", ":a", "a:", "a:b", "secret"]
+    files = fitting(text.replace("VALUE", f"@sso(app/db/password{escape})"), values, "/a.yml")
+    shape = json.dumps(yaml.safe_load(text))
+    for value, content in files.items():
+        expected = json.loads(shape.replace("VALUE", json.dumps(value)[1:-1]))
+        assert yaml.safe_load(content) == expected or re.fullmatch("-?[1-9][0-9]*", value)  # a port is meant as a number
+    assert {"a:b", "secret"} <= files.keys()
+
+
+@pytest.mark.parametrize(
+    "before", ["a: {b: [c]}\nd: ", "a: [\n  b]\nd: ", "# {\nd: ", "a: '['\nd: ", "a: b[c\nd: ", "a: ]\nd: ", "d: {e: 'x "]
+)
+def test_comma_gets_no_warning_outside_of_yaml_brackets_or_in_quotes(before: str) -> None:
+    assert fitting(f"{before}@sso(app/db/password)", ["ab,admin"], "/a.yml")
+
+
 @pytest.mark.slow
 @pytest.mark.needs("java")
 @pytest.mark.parametrize(("escape", "at_least"), [("|properties", 280), ("|raw", 50)])
@@ -166,6 +196,7 @@ def test_binary_file_is_decoded() -> None:
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\nadmin: true", True),
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\n  two", False),
         ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", False),
+        ("/etc/a.yml", "db: {password: @sso(app/db/password)}\n", "ab,admin", False),
         ("/etc/a.yml", "day: @sso(app/db/password)\n", "2024-01-01", False),
         ("/etc/default/app", "P=@sso(app/db/password)\n", "~root", False),
         ("/etc/a.xml", "<key>\n  @sso(app/db/password|raw)\n</key>", "one\ntwo", False),

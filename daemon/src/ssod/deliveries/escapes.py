@@ -44,6 +44,7 @@ class Place(NamedTuple):
     is_in_url: bool = False
     is_in_query: bool = False
     is_whole_scalar: bool = False
+    is_in_yaml_brackets: bool = False
     is_whole_env_value: bool = False
     field_number: int = 0
     block_header: str = ""

@@ -63,7 +63,7 @@ def _check_unescaped(file_format: Format, escape: str, place: Place, value: str)
         return Misreading("Java may change its backslash, its first space, or a character outside of ASCII. Add |properties")
     if file_format in ("env", "shell") and not place.quote and re.search("(^|:)~", value):
         return Misreading("a shell may read its tilde as a home directory. Add |shell")
-    if file_format == "yaml" and place.is_whole_scalar and _is_misread_by_yaml(value):
+    if file_format == "yaml" and _is_misread_by_yaml(value, place):
         return Misreading('YAML may not read it as this text. Write "...|json", with the double quotes')
     return None
 
@@ -72,9 +72,11 @@ def _is_misread_in_env_file(value: str, place: Place) -> bool:
     return bool(NOT_IN_ENV_QUOTES.search(value)) if place.is_whole_env_value else shlex.quote(value) != value
 
 
-def _is_misread_by_yaml(value: str) -> bool:
+def _is_misread_by_yaml(value: str, place: Place) -> bool:
+    if place.is_in_yaml_brackets and re.search(r"[,?{}\[\]]|\A:", value):
+        return True
     is_special = _SPECIAL_IN_YAML.fullmatch(value) or re.search(r"""\A[\s"'&|>#`{}\[\]]|\s\Z|\t|: | #|\A[-?] """, value)
-    return bool(is_special) and not _CANONICAL_IN_YAML.fullmatch(value)
+    return (place.is_whole_scalar or place.is_in_yaml_brackets) and bool(is_special) and not _CANONICAL_IN_YAML.fullmatch(value)
 
 
 def _check_lines(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:

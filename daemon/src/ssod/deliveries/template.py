@@ -20,6 +20,8 @@ _SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
 _YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
 _YAML_SCALAR_START = re.compile(r"[:-][ \t]+$")
 _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
+# A quoted text, a comment, a bracket, or the @ of a placeholder. A bracket within a word, as in a[0], opens nothing.
+_YAML_TOKEN = re.compile(r"""(?<![^\s\[{,:])(?:"(?:\\.|[^"\\])*"?|'(?:''|[^'])*'?|[\[{])|(?<!\S)#.*|[\]}@]""")
 _ENV_LINE = re.compile(rf"[ \t]*(export[ \t]+)?[\w.-]+={_PLACEHOLDER.pattern}([ \t]+#[^@]*|\s*)")
 _NGINX_DOLLAR = re.compile(r"^[^\S\n]*geo\s+\$sso_dollar\b", re.MULTILINE)
 
@@ -128,14 +130,29 @@ class _LineScanner:
         return 0 if self._has_other_syntax else self.colons
 
 
+def _find_in_yaml_brackets(text: str) -> Iterator[set[int]]:
+    """For each line, yield the columns of the placeholders that stand in {...} or [...], without quotes."""
+    depth = 0
+    for line in text.split("\n"):
+        columns = set()
+        for token in _YAML_TOKEN.finditer(line):
+            if token[0] in ("[", "{"):
+                depth += 1
+            elif depth and token[0] in ("]", "}"):
+                depth -= 1
+            elif depth and token[0] == "@":
+                columns.add(token.start())
+        yield columns
+
+
 def parse_template(text: str, dest: str = "") -> Template:
     """Raises DeliveryError."""
     parts: list[str | Placeholder] = []
     has_nginx_dollar, above = bool(_NGINX_DOLLAR.search(text)), ""
-    for number, line in enumerate(re.split(r"(?<=\n)", text), 1):
+    for number, (line, columns) in enumerate(zip(re.split(r"(?<=\n)", text), _find_in_yaml_brackets(text), strict=True), 1):
         header = _YAML_BLOCK_HEADER.search(above)
         place = Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar)
-        parts += _parse_line(line, number, place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line))))
+        parts += _parse_line(line, number, place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line))), columns)
         above = line
     template = Template(tuple(part for part in parts if part), guess_format(dest))
     if not template.placeholders:
@@ -147,7 +164,7 @@ def parse_template(text: str, dest: str = "") -> Template:
     return template
 
 
-def _parse_line(line: str, number: int, place: Place) -> Iterator[str | Placeholder]:
+def _parse_line(line: str, number: int, place: Place, columns_in_brackets: set[int]) -> Iterator[str | Placeholder]:
     position, scanner, stripped = 0, _LineScanner(), line.strip()
     while start := _PLACEHOLDER_START.search(line, position):
         if (match := _PLACEHOLDER.match(line, start.start())) is None:
@@ -164,6 +181,7 @@ def _parse_line(line: str, number: int, place: Place) -> Iterator[str | Placehol
             is_in_url=scanner.is_in_url,
             is_in_query=scanner.is_in_query,
             is_whole_scalar=bool(is_whole_scalar),
+            is_in_yaml_brackets=match.start() in columns_in_brackets,
             field_number=scanner.field_number,
         )
         yield _check_escape(Placeholder(ConfigName(match[1], match[2]), match[3], match[4] or "", number, own_place), match[0])
