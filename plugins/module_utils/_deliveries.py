@@ -41,6 +41,7 @@ class Request(t.NamedTuple):
     plan       the result of `plan_deliveries`. If it is empty, the service is removed
     names      the deliveries that the task waits for
     fallback   the plan with the earlier deliveries. It comes back if one of those in `changed` fails
+    units_down those that an earlier change has left down, so that this one is not to blame for them
     """
 
     earlier_document: str
@@ -51,6 +52,7 @@ class Request(t.NamedTuple):
     fallback: t.Mapping[str, t.Any]
     changed: t.Sequence[str]
     waits_for_units: bool
+    units_down: t.Sequence[str] = ()
 
 
 def find_real_setup() -> str:
@@ -78,10 +80,16 @@ def delivery_errors(output: str, names: t.Collection[str]) -> list[str]:
 
 
 def list_pending(output: str, names: t.Collection[str]) -> list[str]:
-    """What is still to come for the units of these deliveries. A stopped service does nothing more."""
+    """What is still to come for the units of these deliveries. Nothing comes from a stopped service, or for a stopped unit."""
     status = parse_status(output)
     found = status["deliveries"] if status and status["is_running"] else ()
-    return [f"{each['name']}: {each['detail']}" for each in found if each["name"] in names and each["state"] == "pending"]
+    return [f"{each['name']}: {each['detail']}" for each in found if each["name"] in names and each["state"] == "pending" and each.get("verdict") != "stopped"]
+
+
+def list_broken(output: str, request: Request) -> list[dict[str, t.Any]]:
+    """Return the changed deliveries with a unit that worked before the request, and does not now. Release 0.4.0 reports none."""
+    found = (parse_status(output) or {}).get("deliveries", ())
+    return [each for each in found if each["name"] in request.changed and set(each.get("units_down", ())) - set(request.units_down)]
 
 
 def list_removed(earlier_document: str, document: str) -> set[str]:

@@ -178,6 +178,11 @@ class Host:
             with contextlib.suppress(OSError):  # it has other files
                 os.rmdir(os.path.dirname(path))
 
+    def start_units(self, units: t.Collection[str]) -> None:
+        """The task has failed already, so a unit that does not start changes nothing about its result."""
+        self._run("systemctl", "reset-failed", "--", *units)
+        self._run("timeout", str(UNIT_SECONDS), "systemctl", "start", "--", *units)
+
     def remove_service(self) -> None:
         """The list of deliveries goes last, because it tells the next run that something is left."""
         if not (document := read_text(deliveries.PLAN_FILE)):
@@ -190,18 +195,21 @@ class Host:
         self.remove(deliveries.PLAN_FILE)
 
 
-def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str]]:
-    """The status, and why the earlier deliveries must come back."""
+def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str], list[str]]:
+    """Return the status, why the earlier deliveries must come back, and the units that have failed because of the new ones."""
     if not request.changed:
-        return host.run_service(request.plan, request.names), []
+        return host.run_service(request.plan, request.names), [], []
     try:
         status = host.run_service(request.plan, request.names)
     except OSError as error:
-        return "", [str(error)]
+        return "", [str(error)], []
     # The fallback would drop a restart that is still to come.
     if request.waits_for_units or deliveries.delivery_errors(status, request.changed):
         status = host.wait_for_units(status, request.changed)
-    return status, deliveries.delivery_errors(status, request.changed)
+    # A unit that is still starting stays with the service, which can revert it.
+    failed = [each for each in deliveries.list_broken(status, request) if each["state"] == "unit-failed"]
+    errors = [*deliveries.delivery_errors(status, request.changed), *(f"{each['name']}: {each['detail']}" for each in failed)]
+    return status, errors, sorted({unit for each in failed if each["verdict"] != "stopped" for unit in each["units_down"]})
 
 
 def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
@@ -216,7 +224,7 @@ def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
     removed = deliveries.list_removed(request.earlier_document, plan["document"] if plan else "")
     if removed and (pending := deliveries.list_pending(host.wait_for_units(host.read_status(), removed), removed)):
         return {"refusals": ["these old files could not come back after the removal. Run this again when their units have settled", *pending]}
-    status, failures = try_plan(host, request) if plan else ("", [])
+    status, failures, failed_units = try_plan(host, request) if plan else ("", [], [])
     if failures:
         # A failed entry would hold back the other files of its unit, and a missing credential would keep the unit from starting.
         plan = request.fallback
@@ -225,6 +233,8 @@ def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
         host.prune(plan["kept"])  # last, because the service of the earlier deliveries could write a credential again
     else:
         host.remove_service()
+    if failed_units:  # The service cannot take a new credential away from a unit, and no longer knows a delivery that is gone.
+        host.start_units(failed_units)
     return {"status": status, "failures": failures}
 
 

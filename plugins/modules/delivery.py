@@ -19,6 +19,7 @@ description:
   - Ansible renders the Jinja of the template, and the host fills in the values. It keeps the file current from then on, and reloads or
     restarts your unit. No value passes through the control node.
   - The task ends when the file is there. After a change, it also waits for up to two minutes until a running unit has worked with it.
+    It fails if a unit that worked before the task does not work then.
   - It leaves all other deliveries of the host alone. If a new or changed delivery fails, the host gets its earlier one back.
   - The host must be a client or an SSO server, and a user of the application. The task needs root. It needs neither the key of the CA nor the
     lock of the environment.

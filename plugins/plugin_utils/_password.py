@@ -175,7 +175,7 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
             warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
         for each in _find_unfinished(status, entry, version) if status else ():
             line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")
-            (errors if each["state"] in LOCKED_OUT_STATES else warnings).append(line)
+            (errors if each["state"] in LOCKED_OUT_STATES or each.get("units_down") else warnings).append(line)
     return {"errors": errors and [*errors, "Next: docs/runbooks/delivery-failed.md. Do not roll the value back: the target has it"], "warnings": warnings}
 
 

@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Generator
+
 import pytest
-from delivery_world import Settings, World
+from delivery_host import World
+from delivery_world import Settings
 
 from ssod.client.rank import Position
-from ssod.deliveries.group import RetryRequested
+from ssod.deliveries import jobs
+from ssod.deliveries.plan import Delivery, Plan
+from ssod.deliveries.service import RetryRequested
 from ssod.deliveries.template import ConfigName
+from ssod.deliveries.units import UnitView
 
 DB = ConfigName("app", "db")
 
@@ -23,28 +29,70 @@ def test_new_version_with_the_same_content_touches_nothing_also_after_a_revert()
     world.advance(60)
     assert (world.actions, set(world.status().values())) == ([], {"current"})
     change_password(world, "wrong", is_right=False)
-    world.advance(60)
+    world.advance(120)
     world.store(password="wrong")
     world.advance(1)
     world.kill()
-    world.advance(60)
-    assert (len(world.actions), world.status()["password"]) == (2, "reverted")
+    world.advance(600)
+    assert (len(world.actions), world.status()["password"]) == (4, "reverted")
 
 
-def test_delivery_is_pending_until_its_unit_has_worked_and_keeps_the_old_content_until_then() -> None:
+def test_delivery_is_pending_until_its_unit_has_worked_and_keeps_both_sets_until_then() -> None:
     world = World(Settings())
     change_password(world, "second")
     world.advance(17)
-    assert (len(world.actions), world.status()["password"], set(world.copies.values())) == (1, "pending", {"first"})
+    assert (len(world.actions), world.status()["password"], set(world.copies.values())) == (1, "pending", {"first", "second"})
     world.advance(2)
     assert (world.status()["password"], world.copies) == ("current", {})
 
 
-def test_unit_works_again_within_seconds_of_a_wrong_password() -> None:
-    world = World(Settings())
+def test_unit_works_again_after_its_second_crash_and_gets_one_second_try() -> None:
+    world = World(Settings(spread=30))
     change_password(world, "wrong", is_right=False)
-    world.advance(5)
+    world.advance(3600)
+    (first, revert, second, last), passwords = zip(*world.actions, strict=True)
+    assert passwords == ("wrong", "first", "wrong", "first")
+    assert [round(each) for each in (revert - first, second - revert, last - second)] == pytest.approx([6, 90, 6], abs=1)
     assert (world.works, world.status()["password"]) == (True, "reverted")
+
+
+def test_check_refuses_a_value_five_times_and_then_only_watches_the_old_one() -> None:
+    world = World(Settings(check="login", runs_on=True))
+    change_password(world, "late", is_right=False)
+    world.advance(3600)
+    assert (world.failed_checks, world.actions, world.status()["password"]) == (5, [], "failed")
+    world.change_target({"late"})
+    world.advance(330)
+    assert (world.works, world.status()["password"]) == (True, "current")
+
+
+def test_old_set_that_check_refuses_is_not_used_although_it_passed_at_the_change() -> None:
+    world = World(Settings(check="login"))
+    change_password(world, "second")
+    world.advance(1)
+    world.accepted, world.is_broken = {"second"}, True
+    world.advance(1000)
+    assert ({password for _time, password in world.actions}, world.files["password"]) == ({"second"}, "second")
+
+
+@pytest.mark.parametrize("was_disabled", [True, False])
+def test_disabled_unit_is_repaired_only_if_it_ran_like_that(was_disabled: bool) -> None:
+    world = World(Settings(restart_seconds=None, crash_seconds=1))
+    world.is_disabled = was_disabled
+    change_password(world, "wrong", is_right=False)
+    world.advance(3.5)
+    world.is_disabled = True
+    world.advance(30)
+    assert (world.works, world.status()["password"]) == ((True, "reverted") if was_disabled else (False, "pending"))
+
+
+def test_later_end_is_only_reported() -> None:
+    world = World(Settings())
+    change_password(world, "second")
+    world.advance(60)
+    world.crash(with_zero=True)
+    world.advance(3600)
+    assert (len(world.actions), world.status()["password"]) == (1, "unit-failed")
 
 
 def test_reload_waits_for_the_end_of_a_start_and_so_does_the_watch() -> None:
@@ -82,12 +130,8 @@ def test_without_revert_the_newest_files_stay() -> None:
     world = World(Settings(revert=False))
     change_password(world, "wrong", is_right=False)
     world.advance(600)
-    assert (world.files["password"], world.status()["password"], len(world.actions), world.copies) == (
-        "wrong",
-        "unit-failed",
-        1,
-        {},
-    )
+    assert ({password for _time, password in world.actions}, world.copies) == ({"wrong"}, {})
+    assert (world.status()["password"], world.read_status()[0].units_down) == ("unit-failed", ["app.service", "bound"])
 
 
 def test_restart_waits_for_its_spread_unless_the_unit_is_down() -> None:
@@ -113,11 +157,12 @@ def test_starts_of_a_unit_that_always_fails_back_off() -> None:
     world.is_broken = True
     change_password(world, "second")
     world.advance(3600)
-    assert 10 < len(world.actions) < 20
+    assert [password for _time, password in world.actions] == ["second", "first"] * 16
+    assert world.files["password"] == "second"
 
 
 def test_restart_waits_while_a_check_fails_with_the_old_files_too() -> None:
-    world = World(Settings(has_check=True))
+    world = World(Settings(check="pair"))
     world.store(certificate="invalid")
     world.write("certificate", "edited")
     change_password(world, "second")
@@ -174,7 +219,7 @@ def test_position_of_the_newest_value_outlasts_a_kill_and_a_revert(seconds: floa
     world.kill()
     world.advance(60)
     assert world.service is not None
-    assert (world.files["password"], world.service.delivered_position(DB)) == ("first", Position(2))
+    assert (world.files["password"], world.service.list_delivered_positions()[str(DB)]) == ("first", Position(2))
 
 
 def test_revert_does_not_remove_a_file_that_was_put_back() -> None:
@@ -204,13 +249,43 @@ def test_failed_job_is_started_only_once() -> None:
 
 
 @pytest.mark.parametrize("stops_after", [1, 5], ids=["before its restart", "during the watch"])
-def test_old_files_stay_while_the_unit_is_down_with_one_that_it_is_bound_to(stops_after: float) -> None:
+def test_old_files_stay_while_the_unit_is_stopped(stops_after: float) -> None:
     world = World(Settings(crash_seconds=6, restart_seconds=None))
     change_password(world, "wrong", is_right=False)
     world.advance(stops_after)
-    world.condition, world.binding_changed_at = "stopped", float("inf")
+    world.stop_unit()
     world.advance(100)
-    world.binding_changed_at = float("-inf")
+    assert world.status()["password"] == "pending"
     world.start_unit()
     world.advance(60)
     assert (world.works, world.status()["password"]) == (True, "reverted")
+
+
+def test_writes_of_a_change_grow_linearly_with_the_files() -> None:
+    class ManyFiles(World):
+        written = 0
+
+        def save(self, encoded: bytes) -> None:
+            self.written += len(encoded)
+
+        def _run(self, job: jobs.Job) -> Generator[float, None, object]:
+            yield 0.002 * (1 + self.chance())
+            names = job.names if isinstance(job, jobs.Observe) else getattr(job, "offers", ())
+            if isinstance(job, jobs.Prepare):
+                return dict.fromkeys(names, jobs.Comparison("", "missing"))
+            return (
+                jobs.Observed(dict.fromkeys(names, ""), UnitView())
+                if isinstance(job, jobs.Observe)
+                else jobs.Written(dict.fromkeys(names, ""), {})
+            )
+
+    def measure(count: int) -> int:
+        world = ManyFiles(Settings())
+        world.plan = Plan("", "", "", tuple(Delivery(str(each), ("@sso(app/db/password)",), f"/{each}") for each in range(count)))
+        world.saved, world.written = b"{}", 0
+        world.start_service()
+        world.advance(10)
+        assert world.service is not None and all(each.versions for each in world.service.state.deliveries.values())
+        return world.written
+
+    assert measure(400) < 15 * measure(40)

@@ -15,11 +15,11 @@ import pytest
 from ssod.client import Config
 from ssod.deliveries import old_files
 from ssod.deliveries.files import Permissions, PresentFile, is_in_memory
-from ssod.deliveries.group import Act, Acted, Job, Now, Observed, Prepared, Restored
-from ssod.deliveries.jobs import JobRunner
+from ssod.deliveries.jobs import Act, Job, Observed
 from ssod.deliveries.plan import Delivery, Plan, UnitAction
+from ssod.deliveries.runner import JobRunner
 from ssod.deliveries.service import DeliveryService, JobResult, list_copies
-from ssod.deliveries.state import State, read_state, write_state
+from ssod.deliveries.state import read_state, write_state
 from ssod.deliveries.template import ConfigName
 from ssod.deliveries.units import UnitView
 
@@ -40,36 +40,36 @@ class Host:
         deliveries = (Delivery(each, (f"@sso(a/tls/{each})",), f"{root}/etc/{each}", owner, action=action) for each in "ab")
         self.plan = Plan("1", f"{root}/state", f"{root}/run", tuple(deliveries))
         self.runner = JobRunner(self.plan)
+        self.read_content, self.chance = self.runner.read_content, lambda: 0.0
 
     def files(self) -> dict[str, str]:
         return {each.name: each.read_text() for each in (self.root / "etc").iterdir()}
 
     def run(self, value: str | None) -> None:
-        """Start the service, and run it for a minute. Without a value, no server answers."""
+        """Start the service, and run it for 50 s. Without a value, no server answers."""
         state = read_state(self.plan.state_file)
         old_files.remove_leftovers(self.plan, list_copies(state))
-        service, end = DeliveryService(self.plan, state, self), self.time + 60
+        service, end = DeliveryService(self.plan, state, self), self.time + 50
         if value is not None:
             service.handle({ConfigName("a", "tls"): Config("a", "tls", len(value), dict.fromkeys("ab", value), (), "", "", None)})
         while self.time < end:
             wait = service.run_due_work()
-            service.handle(self.results.pop()) if self.results else setattr(self, "time", self.time + (wait and 20))
+            service.handle(self.results.pop()) if self.results else setattr(self, "time", self.time + min(wait, 20) + 1e-6)
 
-    def now(self) -> Now:
-        return Now(self.time, self.time, 0)
+    def now(self) -> float:
+        return self.time
 
     def log(self, message: str, *, is_problem: bool = False) -> None:
         pass
 
-    def save(self, state: State) -> None:
-        write_state(self.plan.state_file, state)
+    def save(self, encoded: bytes) -> None:
+        write_state(self.plan.state_file, encoded)
 
-    def start_job(self, group: str, job: Job, unit: str) -> None:
-        view = UnitView("running")
-        result = Acted("failed" * ("bad" in self.files().values()), view) if isinstance(job, Act) else self.runner.run(job, "")
-        self.results.append(
-            JobResult(group, result._replace(unit=view) if isinstance(result, Prepared | Restored | Observed) else result)
-        )
+    def start_job(self, group: int, job: Job, unit: str) -> None:
+        result = "failed" * ("bad" in self.files().values()) if isinstance(job, Act) else self.runner.run(job, "")
+        if isinstance(result, Observed):
+            result = result._replace(unit=UnitView(unit, "running", started_at=-100))
+        self.results.append(JobResult(group, job, result))
 
 
 def is_killed_at_line(count: int, work: Callable[[], None]) -> bool:
@@ -106,7 +106,7 @@ def test_kill_at_any_line_leaves_all_old_or_all_new_files_without_a_server(tmp_p
         host.run(None)
         files = host.files()
         assert (sorted(files), files["a"]) == (["a", "b"], files["b"]), count
-        assert list(host.root.glob("*/old/*")) == []
+        assert all(each.read_bytes().endswith(b"bad") for each in host.root.glob("*/old/*")), "only a held file has a copy"
         seen.add(files["a"])
         if not is_killed:
             break

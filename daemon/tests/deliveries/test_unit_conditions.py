@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 import pytest
 
-from ssod.deliveries.units import Run, UnitView, judge_unit
+from ssod.deliveries.units import Run, UnitView, judge_unit, list_sockets
+from ssod.deliveries.verdict import Judge, Watch
 
 
 class Journal(NamedTuple):
@@ -21,7 +22,7 @@ class Journal(NamedTuple):
 
 
 def judge(shown: str, journal: Journal) -> UnitView:
-    return judge_unit(dict(each.split("=") for each in shown.split()), journal)
+    return judge_unit("a", dict(each.split("=") for each in shown.split()), journal)
 
 
 @pytest.mark.parametrize(
@@ -32,12 +33,12 @@ def judge(shown: str, journal: Journal) -> UnitView:
         ("ActiveState=activating SubState=start-pre", "start", "starting"),
         ("ActiveState=inactive Job=17", "", "starting"),
         ("ActiveState=active Job=17", "", "starting"),
-        ("ActiveState=activating Type=oneshot RemainAfterExit=no", "", "stopped"),
+        ("ActiveState=activating Type=oneshot RemainAfterExit=no", "", "idle"),
         ("ActiveState=activating Type=oneshot RemainAfterExit=yes", "", "starting"),
         ("ActiveState=failed Result=exit-code ExecMainCode=1 ExecMainStatus=143", "start", "failed"),
         ("ActiveState=deactivating", "stop", "stopping"),
         ("ActiveState=activating SubState=auto-restart Result=exit-code", "start", "restarting"),
-        ("ActiveState=activating SubState=auto-restart Result=success", "start", "ended"),
+        ("ActiveState=activating SubState=auto-restart Result=success", "start", "restarting"),
         ("ActiveState=failed Result=exit-code ExecMainCode=1 ExecMainStatus=1", "start", "failed"),
         ("ActiveState=failed Result=exit-code ExecMainCode=1 ExecMainStatus=1", "stop", "stopped"),
         ("ActiveState=failed Result=exit-code ExecMainCode=1 ExecMainStatus=143", "", "stopped"),
@@ -45,8 +46,8 @@ def judge(shown: str, journal: Journal) -> UnitView:
         ("ActiveState=failed Result=timeout ExecMainCode=2 ExecMainStatus=9", "stop", "stopped"),
         ("ActiveState=inactive Type=simple", "start", "ended"),
         ("ActiveState=inactive Type=simple", "", "stopped"),
-        ("ActiveState=inactive Type=oneshot", "start", "stopped"),
-        ("ActiveState=inactive Type=simple TriggeredBy=a.socket", "start", "stopped"),
+        ("ActiveState=inactive Type=oneshot", "start", "idle"),
+        ("ActiveState=inactive Type=simple TriggeredBy=a.socket", "start", "idle"),
     ],
 )
 def test_condition(shown: str, last_job: str, condition: str) -> None:
@@ -61,30 +62,50 @@ def test_condition(shown: str, last_job: str, condition: str) -> None:
         ("infinity", Run(1, "success"), True),
         ("infinity", Run(90, "timeout"), True),
         ("1h", Run(60, "exit-code"), True),
+        ("infinity", Run(3600, "exit-code"), False),
     ],
 )
 def test_planned_restart_is_no_crash(limit: str, run: Run, is_crashing: bool) -> None:
-    assert judge(f"ActiveState=active NRestarts=5 RuntimeMaxUSec={limit}", Journal(last_run=run)).is_crashing(1) == is_crashing
+    assert judge(f"ActiveState=active NRestarts=5 RuntimeMaxUSec={limit}", Journal(last_run=run)).is_crashing(1, 15) == is_crashing
+
+
+RESTARTING = "ActiveState=activating SubState=auto-restart StateChangeTimestampMonotonic="
 
 
 @pytest.mark.parametrize(
-    ("shown", "run", "expected"),
+    ("shown", "run", "watched", "unwatched"),
     [
-        ("ActiveState=inactive TriggeredBy=a.socket", Run(1, "success", 7), ("ended", 7)),
-        ("ActiveState=active TriggeredBy=a.socket", Run(1, "success", 7), ("running", 7)),
-        ("ActiveState=inactive TriggeredBy=a.socket", Run(30, "success", 7), ("stopped", 0)),
-        ("ActiveState=inactive TriggeredBy=a.socket Type=oneshot", Run(1, "success", 7), ("stopped", 0)),
-        ("ActiveState=inactive TriggeredBy=a.timer", Run(1, "success", 7), ("stopped", 0)),
+        ("ActiveState=active ActiveEnterTimestampMonotonic=95000000", Run(), "starting", "working"),
+        ("ActiveState=active NRestarts=1", Run(1, "exit-code", 7), "working", "working"),
+        (f"{RESTARTING}99000000", Run(1, "exit-code", 98), "starting", "broken"),
+        (f"{RESTARTING}99000000 NRestarts=1", Run(1, "exit-code", 98), "broken", "broken"),
+        (f"{RESTARTING}60000000", Run(1, "exit-code", 59), "broken", "broken"),
+        (f"{RESTARTING}99000000", Run(1, "success", 98), "broken", "broken"),
+        (f"{RESTARTING}99000000", Run(90, "success", 9), "working", "stopped"),
+        ("ActiveState=inactive", Run(1, "success", 7), "broken", "stopped"),
+        ("ActiveState=inactive", Run(30, "success", 7), "broken", "broken"),
+        ("ActiveState=failed UnitFileState=static", Run(), "broken", "broken"),
+        ("ActiveState=failed UnitFileState=disabled", Run(), "stopped", "stopped"),
+        (f"{RESTARTING}99000000 UnitFileState=masked-runtime", Run(), "stopped", "stopped"),
+        ("ActiveState=inactive TriggeredBy=a.socket", Run(1, "success", 7), "broken", "stopped"),
+        ("ActiveState=inactive TriggeredBy=a.socket", Run(30, "success", 7), "working", "stopped"),
+        ("ActiveState=inactive TriggeredBy=a.socket Type=oneshot", Run(1, "success", 7), "working", "stopped"),
+        ("ActiveState=inactive TriggeredBy=a.timer", Run(1, "success", 7), "working", "stopped"),
     ],
 )
-def test_service_with_a_socket_is_idle_only_after_a_long_run(shown: str, run: Run, expected: tuple[str, float]) -> None:
-    view = judge(shown, Journal("start", run))
-    assert (view.condition, view.quit_at) == expected
+def test_verdict_during_a_change_and_outside_of_one(shown: str, run: Run, watched: str, unwatched: str) -> None:
+    view, watch = judge(shown, Journal("start", run)), Watch(frozenset("a"), acted_at=5)
+    assert [Judge(view, each, 15, 100).give_verdict().verdict.value for each in (watch, None)] == [watched, unwatched]
 
 
-def test_only_the_chosen_parts_count() -> None:
-    target = UnitView("running", parts={"a": UnitView("running", 2), "b": UnitView("failed", 5), "c": UnitView("stopped")})
-    assert (target.with_parts({"a", "c"})[:2], target.with_parts({"a", "b"})[:2]) == (("running", 2), ("failed", 7))
+@pytest.mark.parametrize(("watched", "verdict"), [("tac", "working"), ("tab", "broken")])
+def test_only_the_parts_count_that_worked_before(watched: str, verdict: str) -> None:
+    target = UnitView("t", "running", parts=(UnitView("a", "running"), UnitView("b", "failed"), UnitView("c", "stopped")))
+    assert Judge(target, Watch(frozenset(watched)), 15, 100).give_verdict().verdict.value == verdict
+
+
+def test_socket_with_an_escaped_name_is_found() -> None:
+    assert list_sockets({"TriggeredBy": r'a.timer "vpn@a\\x2db.socket"'}) == [r"vpn@a\x2db.socket"]
 
 
 @pytest.mark.parametrize(
@@ -100,10 +121,3 @@ def test_only_the_chosen_parts_count() -> None:
 def test_times_decide_if_the_journal_has_no_job(shown: str, times: tuple[int, ...], condition: str) -> None:
     events = zip(("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit"), times, strict=True)
     assert judge(shown + "".join(f" {name}TimestampMonotonic={time}" for name, time in events), Journal()).condition == condition
-
-
-@pytest.mark.parametrize(
-    ("part", "condition"), [(UnitView("failed"), "failed"), (UnitView("running", 1), "failed"), (UnitView("stopped"), "stopped")]
-)
-def test_unit_that_has_stopped_with_a_failed_part_has_failed(part: UnitView, condition: str) -> None:
-    assert UnitView("stopped").bound_to([part]).condition == condition

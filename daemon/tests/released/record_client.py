@@ -53,7 +53,7 @@ def record_client(server: Server, kept: Path) -> None:
     def has_tried_everything() -> bool:
         found = json.loads(state.read_text())
         is_checked = all(each["is_checked"] for each in found["deliveries"].values())
-        return is_checked and any(each["problem"] for each in found["pending"].values())
+        return is_checked and any(each["phase"] == "waiting" for each in found["units"].values())
 
     command = [sys.executable, "-m", "ssod.cli", "deliver", "--file", root / "deliveries.json"]
     with subprocess.Popen(command, env=os.environ | set_up_client(kept, root, server)) as service:

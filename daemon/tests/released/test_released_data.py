@@ -318,8 +318,8 @@ def test_a_client_goes_on_with_its_three_files(with_client: ReleasedEnvironment,
     file, credential = json.loads(status.stdout)["deliveries"]
     assert file["versions"] == file["newest"] == {"billing/prod": 1}
     assert "billing/empty has no value for password" in credential["detail"]
-    pending = read_state(root / "state.json").pending
-    assert {unit: action.verb for unit, action in pending.items()} == {"holdfast-test-data.service": "reload"}
+    (unit, record), *others = read_state(root / "state.json").units.items()
+    assert (unit, record.verb, record.phase.value, others) == ("holdfast-test-data.service", "reload", "waiting", [])
 
     with subprocess.Popen([*deliver, *plan], env=variables) as service:
         try:

@@ -40,13 +40,18 @@ UNITS = {
     "kind-main.service": "[Unit]\nBindsTo=kind-helper.service\nAfter=kind-helper.service\n[Service]\nExecStart=sleep infinity\n",
     "kind-helper.service": service("helper", "systemd-notify --ready; sleep 1; exit 1", "[Unit]\nPartOf=kind-main.service"),
     "kind-hangs.service": service("hangs", "sleep infinity", "TimeoutStartSec=infinity"),
+    # The target of the first gets the wrong value later. The second crashes once with each value. A person will disable the third.
+    "kind-late.service": service("late", "[ -e /run/kinds/followed ] || exit 1"),
+    "kind-heals.service": service("heals", "true", "Restart=on-failure\nExecStartPre=sh -c '! rm /run/kinds/busy'"),
+    "kind-disabled.service": service("disabled", "true", "[Install]\nWantedBy=multi-user.target"),
+    r"kind-escaped\x2dname.service": service("escaped"),
     "kind-job.service": "[Service]\nType=oneshot\nExecStart=sleep infinity\n",
     "kind-recycles.service": "[Service]\nExecStart=sleep infinity\nRuntimeMaxSec=16\nRestart=always\n",
 }
 # Each file, and the unit that its delivery names.
-RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main"}
-RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv")}
-READERS = ("helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
+RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main", "escaped": r"kind-escaped\x2dname"}
+RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv", "late", "heals", "disabled")}
+READERS = ("escaped", "late", "heals", "helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 
 
@@ -74,7 +79,7 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
         HOST,
         f"""cd /etc/kinds; echo first | tee {" ".join(RESTARTS)} checked recycles; chmod 600 *
         ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}
-        systemctl start kind-{{awaited,flooded}}.socket
+        systemctl enable kind-disabled; systemctl start kind-{{awaited,flooded}}.socket
         for name in awaited flooded; do python3 -c "import socket; socket.socket(socket.AF_UNIX).connect('/run/kinds/$name.sock')"; done""",
     )
     listed = [
@@ -91,12 +96,18 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
 
 def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environment, clients: Billing) -> None:
     job = clients.invocation(HOST, "kind-job")
+    env.ssh(HOST, "touch /run/kinds/busy; systemctl kill --signal KILL kind-disabled; systemctl disable --now kind-disabled")
     store(env, "wrong")
-    expected = dict.fromkeys(RESTARTS, "reverted") | {"hangs": "pending", "job": "current", "checked": "failed", "recycles": "current"}
+    expected = dict.fromkeys(RESTARTS, "reverted") | dict.fromkeys(("job", "recycles", "heals"), "current")
+    expected |= {"hangs": "pending", "checked": "failed", "disabled": "unit-failed"}
     wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
     running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket,quiet,main} 'kind-bound\x2dunit' | sort -u"
     wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
+    env.ssh(HOST, "touch /run/kinds/followed")
     assert "could not come back after the removal" in env.run_failing_playbook("site", "--limit", HOST).text  # it lacks the pending one
+    wait_for(lambda: read_states(clients)["late"] == "current", "the unit has got its second try")
+    assert env.ssh(HOST, "journalctl -u holdfast-deliver | grep -c 'kinds/heals$'; cat /run/kinds/disabled", check=False) == "0\nfirst\n"
+    env.ssh(HOST, "systemctl start kind-disabled")
     store(env, "second")
     wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")
     clients.wait_until_current(HOST)

@@ -94,6 +94,17 @@ def test_entry_that_fails_is_taken_back_and_no_template_is_logged(env: Environme
     clients.wait_until_current(HOST)
 
 
+def test_task_fails_if_its_unit_goes_down_and_takes_a_new_credential_away_again(env: Environment, clients: Billing, project: Path) -> None:
+    unit = r"picky@head\x2doffice.service"
+    text = b"[Service]\nExecStart=sh -c '! grep -qs . %d/user && exec sleep infinity'\n"
+    env.ssh(HOST, f"cat >/etc/systemd/system/picky@.service; systemctl start '{unit}'", stdin=text)
+    task = {"holdfast.sso.delivery": {"credential": "user", "value": "billing/db/user", "unit": unit, "restart": unit, "spread": "0s"}}
+    assert "the host has its earlier ones again" in env.run_failing_playbook(write_play(project / "picky.yml", task)).text
+    assert env.ssh(HOST, f"systemctl is-active '{unit}'; systemctl stop '{unit}'") == "active\n"
+    assert env.ssh(HOST, f"journalctl -u '{unit}' | grep -c status=243/", check=False) == "0\n", "systemd could not load the credential"
+    clients.wait_until_current(HOST)
+
+
 def test_empty_list_removes_and_names_only_its_own_entries(env: Environment, clients: Billing, project: Path) -> None:
     text = env.run_playbook("site", "--limit", HOST, "-e", '{"sso_deliveries": []}').text
     assert all(f"no longer has {each}" in text for each in LISTED)

@@ -27,9 +27,9 @@ def store_wrong_password(clients: Billing) -> str:
 def test_services_work_after_a_wrong_password_and_follow_when_the_target_gets_it(env: Environment, clients: Billing, report: Report) -> None:
     password = store_wrong_password(clients)
     for host in CLIENTS:
-        starts = env.ssh(host, "journalctl --unit billing --output json JOB_TYPE=start JOB_RESULT=done UNIT=billing.service --lines 2")
-        wrong, old = (int(json.loads(each)["__MONOTONIC_TIMESTAMP"]) / 1e6 for each in starts.splitlines())
-        report.seconds(f"revert_{host}", old - wrong, target=20)
+        starts = env.ssh(host, "journalctl --unit billing --output json JOB_TYPE=start JOB_RESULT=done UNIT=billing.service --lines 3")
+        wrong, _restarted, old = (int(json.loads(each)["__MONOTONIC_TIMESTAMP"]) / 1e6 for each in starts.splitlines())
+        report.seconds(f"revert_{host}", old - wrong, target=30)
         assert env.host(host).run("ssoctl deliver status").rc == 1
     shown = env.run_playbook("status").text
     assert f"web1 {CREDENTIAL} REVERTED" in shown and "NEED ATTENTION: web1, web2" in shown

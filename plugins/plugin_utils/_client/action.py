@@ -109,6 +109,8 @@ class DeliveryAction(ShellAction):
             notes = [f"{name} is taken back too. If it is new, its file may be there, and gets no changes" for name in others]
             return refusal([*done["failures"], *notes], "these deliveries have failed, so the host has its earlier ones again") | {"changed": True}
         if change.request.waits_for_units and not self._task.check_mode:
+            if broken := [f"{each['name']}: {each['detail']}" for each in paths.list_broken(done["status"], change.request)]:
+                return refusal(broken, "the files are delivered, but units that worked before this task do not work now") | {"changed": True}
             warnings += [f"its unit may still fail: {each}" for each in paths.list_pending(done["status"], change.request.changed)]
         status = paths.parse_status(done["status"]) or {"deliveries": []}
         for each in (each for each in status["deliveries"] if each["name"] in names):

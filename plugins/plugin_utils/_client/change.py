@@ -90,7 +90,8 @@ def plan_change(request: Request, host: Host) -> Change:
     units = {_unit_family(each) for each in own.values() if each["credential"]}
     checked = {name: each for name, each in after.items() if name in own or (each["credential"] and _unit_family(each) in units)}
     # A run that was killed may have left an entry that has never worked.
-    unproven = [each["name"] for each in (paths.parse_status(host.status) or {}).get("deliveries", ()) if each["state"] == "failed" and not each["versions"]]
+    states = (paths.parse_status(host.status) or {}).get("deliveries", ())
+    unproven = [each["name"] for each in states if each["state"] == "failed" and not each["versions"]]
     proven = {name: each for name, each in before.items() if name not in own or name not in unproven}
     taken, changed = () if request.is_list else own, [name for name, each in own.items() if each != proven.get(name)]
     change.request = paths.Request(
@@ -101,7 +102,9 @@ def plan_change(request: Request, host: Host) -> Change:
         names=list(own),
         fallback=plan(proven) if changed and proven else {},
         changed=changed,
-        waits_for_units=not request.is_list,
+        # Only this run can take a new credential away again.
+        waits_for_units=not request.is_list or any(each["credential"] and each["action"] and name not in proven for name, each in own.items()),
+        units_down=sorted({unit for each in states for unit in each.get("units_down", ())}),
     )
     change.is_due = bool(config and not host.has(paths.CONFIG_FILE, config)) or _differs(change.request.plan, host, own)
     texts = {paths.CONFIG_FILE: (host.read(paths.CONFIG_FILE), config)}

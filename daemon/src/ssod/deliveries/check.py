@@ -15,8 +15,7 @@ from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.files import is_in_memory, resolve_permissions
 from ssod.deliveries.follower import Readings, describe_error, is_refusal
-from ssod.deliveries.group import Offer
-from ssod.deliveries.offers import OfferMaker
+from ssod.deliveries.offers import Offer, OfferMaker
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.status import ask_servers
 from ssod.deliveries.template import ConfigName

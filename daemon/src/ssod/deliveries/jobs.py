@@ -1,135 +1,92 @@
-"""Carries out the jobs of the state machine. Each runs in a thread of its own, and two jobs never have the same delivery."""
+"""The jobs that a group asks for, and their results. Only runner.py touches files and systemd, and it runs each job in a thread."""
 
-from collections.abc import Callable, Iterable
-from contextlib import suppress
-from functools import partial
+from collections.abc import Generator, Mapping
+from typing import Any, Literal, NamedTuple, Protocol, TypeVar
 
-from ssod.deliveries import old_files, systemd
-from ssod.deliveries.errors import DeliveryError
-from ssod.deliveries.files import read_stamp
-from ssod.deliveries.group import (
-    Act,
-    Acted,
-    Check,
-    Checked,
-    Comparison,
-    Job,
-    Observe,
-    Observed,
-    Offer,
-    Prepare,
-    Prepared,
-    Replace,
-    Replaced,
-    Restore,
-    Restored,
-    Result,
-)
-from ssod.deliveries.plan import Plan
-from ssod.deliveries.unit_reader import list_failed_sockets, read_unit
+from ssod.deliveries.offers import Offer
+from ssod.deliveries.plan import Verb
 from ssod.deliveries.units import UnitView
-from ssod.deliveries.writer import FileWriter
+
+Command = tuple[str, ...]
+Failures = Mapping[Command, str]
 
 
-def _attempt(work: Callable[[], None]) -> str:
-    try:
-        work()
-    except DeliveryError as error:
-        return str(error)
-    return ""
+class Prepare(NamedTuple):
+    """Compare the files with their offers, and validate the new contents. The result has a Comparison for each name."""
+
+    offers: Mapping[str, Offer]
+    needs_copies: bool
 
 
-def _read_unit(unit: str) -> UnitView:
-    return read_unit(unit) if unit else UnitView()
+class Comparison(NamedTuple):
+    """`old_copy` and `new_copy` are the paths of copies of both contents, if they differ and the job has asked for copies."""
+
+    stamp: str
+    difference: Literal["none", "content", "missing"] = "none"
+    problem: str = ""
+    old_copy: str = ""
+    new_copy: str = ""
 
 
-def _act(job: Act, unit: str) -> None:
-    if limited := sorted(job.starts | ({unit, *job.members} if job.verb == "restart" else set())):
-        systemd.reset_start_limits(limited)
-    if job.verb == "restart" and (sockets := list_failed_sockets(unit)):
-        systemd.reset_start_limits(sockets)
-        for socket in sockets:
-            with suppress(DeliveryError):  # systemd refuses this while the service runs
-                systemd.refresh_unit("restart", socket)
-    if job.verb is not None:
-        systemd.refresh_unit(job.verb, unit)
-    if job.starts:
-        systemd.start_units(sorted(job.starts))
+class Check(NamedTuple):
+    """Run the users' `check` commands. The result has a reason for each one that fails."""
+
+    commands: tuple[Command, ...]
 
 
-class JobRunner:
-    def __init__(self, plan: Plan) -> None:
-        self._plan = plan
-        self._dests = {each.name: each.dest for each in plan.deliveries}
-        self._writers = {each.name: FileWriter(each, plan.runtime_directory) for each in plan.deliveries}
+class Replace(NamedTuple):
+    """Replace the files. The state is saved first, so that a crash can be undone. The result is Written."""
 
-    def run(self, job: Job, unit: str) -> Result:
-        """Raises SandboxOutdated."""
-        match job:
-            case Prepare():
-                files = {name: self._compare(name, offer, needs_copy=job.needs_copies) for name, offer in job.offers.items()}
-                return Prepared(files, _read_unit(unit))
-            case Check():
-                reasons = {command: _attempt(partial(systemd.check, command)) for command in job.commands}
-                return Checked({command: reason for command, reason in reasons.items() if reason})
-            case Replace():
-                problems = self._replace(job)
-                return Replaced(self._read_stamps(job.offers), problems)
-            case Restore():
-                return self._restore(job, unit)
-            case Observe():
-                return Observed(self._read_stamps(job.names), _read_unit(unit))
-            case Act():
-                return Acted(_attempt(partial(_act, job, unit)), _read_unit(unit))
+    offers: Mapping[str, Offer]
 
-    def _read_stamps(self, names: Iterable[str]) -> dict[str, str]:
-        return {name: read_stamp(self._dests[name]) for name in names}
 
-    def _compare(self, name: str, offer: Offer | str, *, needs_copy: bool) -> Comparison:
-        dest = self._dests[name]
-        stamp = read_stamp(dest)  # before the read, so that a later edit is noticed
-        if isinstance(offer, str):
-            return Comparison(stamp)
-        try:
-            present, is_changed = self._writers[name].prepare(offer.content)
-            if present is None:
-                return Comparison(stamp, "missing")
-            if not is_changed:
-                return Comparison(read_stamp(dest))
-            return Comparison(stamp, "content", copy=old_files.keep_copy(self._plan, dest, present) if needs_copy else "")
-        except DeliveryError as error:
-            return Comparison(stamp, problem=str(error))
+class Restore(NamedTuple):
+    """Put a copy back for each name. An empty path removes the file. The result is Written."""
 
-    def _replace(self, job: Replace) -> dict[str, str]:
-        """Write all files first, so that their renames follow each other at once."""
-        *others, last = job.offers
-        current = last
+    copies: Mapping[str, str]
 
-        def for_others(work: Callable[[str], None]) -> None:
-            nonlocal current
-            for current in others:
-                work(current)
-            current = last
 
-        try:
-            for_others(lambda name: self._writers[name].stage(job.offers[name].content))
-            self._writers[last].write(job.offers[last].content, partial(for_others, lambda name: self._writers[name].commit()))
-            for_others(lambda name: self._writers[name].sync())
-        except DeliveryError as error:
-            return {current: str(error)}
-        finally:
-            for name in others:
-                self._writers[name].discard()
-        return {}
+class Written(NamedTuple):
+    """After a problem, any of the files may be written. `lost` are the files whose copies a boot has erased."""
 
-    def _restore(self, job: Restore, unit: str) -> Restored:
-        problem, lost = "", set[str]()
-        for name, old in job.files.items():
-            try:
-                if (stored := old_files.read_copy(old.copy)) is None and old.copy:
-                    lost.add(name)
-                else:
-                    self._writers[name].restore(stored)
-            except DeliveryError as error:
-                problem = str(error)
-        return Restored(self._read_stamps(job.files), problem, _read_unit(unit), frozenset(lost))
+    stamps: Mapping[str, str]
+    problems: Mapping[str, str]
+    lost: frozenset[str] = frozenset()
+
+
+class Observe(NamedTuple):
+    """Read the stamps of the files, the group's unit, and the `watched_units` that systemd may no longer list with it."""
+
+    names: tuple[str, ...]
+    watched_units: frozenset[str]
+
+
+class Observed(NamedTuple):
+    stamps: Mapping[str, str]
+    unit: UnitView
+
+
+class Act(NamedTuple):
+    """Reload or restart the unit, unless `verb` is None. Then start the units in `starts`. The result is an error, or ""."""
+
+    verb: Verb | None
+    watched_units: frozenset[str] = frozenset()
+    starts: frozenset[str] = frozenset()
+
+
+Job = Prepare | Check | Replace | Restore | Observe | Act
+T = TypeVar("T")
+# A function that yields jobs, gets their results back, and returns a T. It does no I/O of its own.
+Work = Generator[Job, Any, T]
+
+
+class Environment(Protocol):
+    """Time, chance and the log."""
+
+    def now(self) -> float:
+        """Return the monotonic clock, which systemd uses too."""
+
+    def chance(self) -> float:
+        """Return a random number from 0 to 1."""
+
+    def log(self, message: str, *, is_problem: bool = False) -> None: ...

@@ -16,13 +16,12 @@ from ssod.client.exchange import api_path
 from ssod.deliveries import old_files
 from ssod.deliveries.certificate import explain_outage, read_expiry
 from ssod.deliveries.follower import Follower, Outage
-from ssod.deliveries.group import Job, Now, RetryRequested
-from ssod.deliveries.jobs import JobRunner
+from ssod.deliveries.jobs import Job
 from ssod.deliveries.metrics import REFRESH_SECONDS, MetricsWriter
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.service import DeliveryService, JobResult, ServiceEvent, list_copies
-from ssod.deliveries.state import State, read_state, write_state
-from ssod.deliveries.template import ConfigName
+from ssod.deliveries.runner import JobRunner
+from ssod.deliveries.service import DeliveryService, JobResult, RetryRequested, ServiceEvent, list_copies
+from ssod.deliveries.state import read_state, write_state
 from ssod.remote import ClientConfig, RemoteClient
 from ssod.system.memory import protect_memory
 from ssod.system.sd_notify import SystemdNotifier
@@ -32,25 +31,25 @@ RETRY_SIGNAL = signal.SIGURG
 
 
 class _RealHost:
+    now = staticmethod(time.monotonic)
+    chance = staticmethod(random.random)
     remove_copy = staticmethod(old_files.remove_copy)
 
     def __init__(self, plan: Plan) -> None:
         self.events = queue.SimpleQueue[ServiceEvent | BaseException]()
         self._plan = plan
         self._runner = JobRunner(plan)
-
-    def now(self) -> Now:
-        return Now(time.monotonic(), time.time(), random.random())  # noqa: S311  it only spreads restarts
+        self.read_content = self._runner.read_content
 
     def log(self, message: str, *, is_problem: bool = False) -> None:
         priority = "<4>" if is_problem and "JOURNAL_STREAM" in os.environ else ""
         print(priority + " ".join(message.split()), file=sys.stderr, flush=True)
 
-    def save(self, state: State) -> None:
-        write_state(self._plan.state_file, state)
+    def save(self, encoded: bytes) -> None:
+        write_state(self._plan.state_file, encoded)
 
-    def start_job(self, group: str, job: Job, unit: str) -> None:
-        self.start_thread(lambda: self.events.put(JobResult(group, self._runner.run(job, unit))))
+    def start_job(self, group: int, job: Job, unit: str) -> None:
+        self.start_thread(lambda: self.events.put(JobResult(group, job, self._runner.run(job, unit))))
 
     def start_thread(self, work: Callable[[], None]) -> None:
         """An unexpected error ends the service, so that systemd starts it again."""
@@ -69,14 +68,16 @@ def run_service(plan: Plan, config: ClientConfig) -> NoReturn:
     protect_memory()
     notifier, host = SystemdNotifier(), _RealHost(plan)
     signal.signal(RETRY_SIGNAL, lambda *_: host.events.put(RetryRequested()))
-    state = read_state(plan.state_file).in_boot(Path("/proc/sys/kernel/random/boot_id").read_text().strip())
+    state = read_state(plan.state_file)
+    state.enter_boot(Path("/proc/sys/kernel/random/boot_id").read_text().strip())
     old_files.remove_leftovers(plan, list_copies(state))
     service, metrics = DeliveryService(plan, state, host), MetricsWriter(plan, config.certificate, host.log)
+    positions = service.list_delivered_positions()
     for application in service.contacts:
         names = sorted(each.name for each in service.configs if each.application == application)
         client = RemoteClient(config)
         for name in names:
-            if (position := service.delivered_position(ConfigName(application, name))) is not None:
+            if (position := positions.get(f"{application}/{name}")) is not None:
                 client.memory.accept(api_path("applications", application, "config", name), position)
         host.start_thread(Follower(client, application, names, host.events.put).run)
     wait = service.run_due_work()

@@ -52,19 +52,23 @@ class MetricsWriter:
         self._path = Path(plan.metrics_file)
         self._had_directory = self._path.parent.is_dir()
         self._written: object = None
-        self._written_at = float("-inf")
+        self._written_at = self._saved_at = float("-inf")
         self._problem = ""
 
     def update(self, service: DeliveryService) -> None:
         """Raises SandboxOutdated."""
-        if not self._plan.metrics_file:
+        # This judges every delivery, so it runs only as often as the service saves its state.
+        is_fresh = time.monotonic() < self._written_at + REFRESH_SECONDS
+        if not self._plan.metrics_file or (is_fresh and service.saved_at == self._saved_at):
             return
-        stamps = {name: stamp for group in service.groups for name, stamp in group.stamps.items()}
-        units = {group.rules.unit: group.seen for group in service.groups}
+        self._saved_at = service.saved_at
+        stamps = {name: stamp for group in service.groups for name, stamp in group.files.stamps.items()}
+        units = {group.unit.name: group.unit for group in service.groups}
         host = HostView(service.state, True, stamps, units, time.time(), time.monotonic())
         states = {each.name: judge_delivery(each, host)[0] for each in self._plan.deliveries}
-        contact = min(service.contacts.values(), default=host.now)
-        if (states, bool(contact)) == self._written and host.monotonic < self._written_at + REFRESH_SECONDS:
+        oldest = min(service.contacts.values(), default=host.monotonic)
+        contact = host.now - (host.monotonic - oldest) if oldest else 0.0
+        if (states, bool(contact)) == self._written and is_fresh:
             return
         self._written, self._written_at = (states, bool(contact)), host.monotonic
         try:

@@ -2,18 +2,29 @@
 
 import hashlib
 from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass
 
 import msgspec
 
 from ssod.client import Config
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.follower import Readings
-from ssod.deliveries.group import Offer
 from ssod.deliveries.plan import Delivery
 from ssod.deliveries.template import ConfigName
 
 # systemd does not start a unit whose credentials and their names are larger together.
 MAX_UNIT_CREDENTIALS_BYTES = 1 << 20
+
+
+@dataclass(frozen=True, repr=False)
+class Offer:
+    """A template that is filled with the newest values. `id` changes with their versions, and with the delivery's settings."""
+
+    id: str
+    content: bytes
+    versions: dict[str, int]
+    ranks: dict[str, tuple[int, int]]
+    warning: str = ""
 
 
 class OfferMaker:
@@ -22,20 +33,21 @@ class OfferMaker:
         self._deliveries = {each.name: each for each in deliveries}
         self._templates = {name: each.parse_template() for name, each in self._deliveries.items()}
         self._configs = {name: each.configs for name, each in self._templates.items()}
-
-    @property
-    def configs(self) -> set[ConfigName]:
-        return {config for configs in self._configs.values() for config in configs}
+        self._credentials = {name for name, each in self._deliveries.items() if each.credential}
+        self._users: dict[ConfigName, list[str]] = {}
+        for name, configs in self._configs.items():
+            for config in configs:
+                self._users.setdefault(config, []).append(name)
+        self.configs = self._users.keys()
 
     def configs_of(self, name: str) -> list[ConfigName]:
         return self._configs[name]
 
     def make_offers(self, readings: Readings, changed: Collection[ConfigName]) -> dict[str, Offer | str]:
         """For the deliveries that a change concerns. Leaves out those for which no server has answered yet."""
-        names = {name for name, configs in self._configs.items() if any(each in changed for each in configs)}
-        credentials = {name for name, each in self._deliveries.items() if each.credential}
-        names |= credentials if names & credentials else set()  # they share a limit
-        offers = {name: offer for name in self._deliveries if name in names and (offer := self._make_offer(name, readings))}
+        names = {name for config in changed for name in self._users.get(config, ())}
+        names |= self._credentials if names & self._credentials else set()  # they share a limit
+        offers = {name: offer for name in sorted(names) if (offer := self._make_offer(name, readings))}
         return offers | self._refuse_large_credentials(offers)
 
     def _make_offer(self, name: str, readings: Readings) -> Offer | str | None:
@@ -64,8 +76,8 @@ class OfferMaker:
         """An instance also loads the credentials of its template."""
         sizes = {
             each: len(each.credential) + len(offer.content)
-            for each in self._deliveries.values()
-            if each.credential and isinstance(offer := offers.get(each.name), Offer)
+            for name, offer in offers.items()
+            if (each := self._deliveries[name]).credential and isinstance(offer, Offer)
         }
         refusals = {}
         for unit in {each.unit for each in sizes}:

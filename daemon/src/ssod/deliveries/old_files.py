@@ -1,4 +1,4 @@
-"""Keeps copies of old files while a change may still be taken back.
+"""Keeps copies of the old and the newest files while a change is open.
 
 Only root can read them. The copy of a file in memory stays in memory.
 """

@@ -1,25 +1,29 @@
 """What the service has delivered, and what it still owes each unit. The file has no value, and no hash of one.
 
-Times are by the monotonic clock of `State.boot`, unless a docstring says otherwise.
+Times are by the monotonic clock of `State.boot`.
 """
 
 import fcntl
 import os
 import struct
+import time
 from contextlib import suppress
 from pathlib import Path
+from typing import Literal
 
 import msgspec
-from msgspec.structs import replace
 
 from ssod.deliveries.plan import Verb
+from ssod.deliveries.state_upgrade import upgrade_state
+from ssod.deliveries.transitions import Phase
+from ssod.deliveries.verdict import Verdict, Watch
 from ssod.system.disk import sync_name
 
 # `struct flock` of fcntl(2): type, whence, start, length and process.
 _FLOCK = struct.Struct("hhqqi4x")
 
 
-class OldFile(msgspec.Struct, frozen=True):
+class OldFile(msgspec.Struct):
     """What a file was at `saved_at`. `copy` is the path of its content, and is empty if there was no file."""
 
     copy: str
@@ -27,102 +31,87 @@ class OldFile(msgspec.Struct, frozen=True):
     saved_at: float = 0.0
 
 
-class DeliveryRecord(msgspec.Struct, frozen=True):
-    """versions     those in the file, by `application/configuration`
-    stamp        changes if somebody else touches the file
-    is_checked   the running service has compared the file with the values of a server
-    incoming     newer versions that the file may have, or has had. `ranks` are those of the newest (client/rank.py)
-    offer        names the offer that the file has
-    rejected     names an offer with which the unit has failed. If that has taken this file back, `reverted` says why
-    suspects     all files of that revert. Each of them may have been the cause
-    undo         must come back before anything else happens, because a change is not complete
-    fallback     the last file with which the unit has worked, until it has worked with a newer one
-    is_repaired  the file was put back once since its value last changed
-    """
+class NewFile(msgspec.Struct):
+    """The newest file, until the unit has worked with it. `held_by` says who has refused it, so that the old one is in place."""
 
-    versions: dict[str, int] = {}
-    stamp: str = ""
+    offer: str
+    copy: str
+    versions: dict[str, int]
+    held_by: Literal["", "unit", "check"] = ""
+    reason: str = ""
+    refusals: int = 0  # By `check`.
+    had_second_try: bool = False
+
+
+class DeliveryRecord(msgspec.Struct):
+    versions: dict[str, int] = {}  # Those in the file, by `application/configuration`.
+    stamp: str = ""  # It changes if somebody else touches the file.
     problem: str = ""
-    is_checked: bool = False
-    incoming: dict[str, int] = {}
-    ranks: dict[str, tuple[int, int]] = {}
+    is_checked: bool = False  # The running service has compared the file with the values of a server.
+    incoming: dict[str, int] = {}  # Newer versions that the file may have, or has had.
+    ranks: dict[str, tuple[int, int]] = {}  # Those of the newest versions (client/rank.py).
     warning: str = ""
-    offer: str = ""
-    rejected: str = ""
-    reverted: str = ""
-    suspects: list[str] = []
-    undo: OldFile | None = None
-    fallback: OldFile | None = None
-    is_repaired: bool = False
+    offer: str = ""  # The id of the offer that the file has.
+    undo: OldFile | None = None  # It must come back before anything else happens, because a change is not complete.
+    fallback: OldFile | None = None  # The old set, while the newest is in place.
+    newest: NewFile | None = None
+    is_repaired: bool = False  # The file was put back once since its value last changed.
+
+    @property
+    def held(self) -> NewFile | None:
+        return self.newest if self.newest and self.newest.held_by else None
 
 
-class PendingAction(msgspec.Struct, frozen=True):
-    """A unit has not yet been seen to work with its files, which are from `replaced_at`.
-
-    due_at          the action, or the end of the watch. It is in seconds since 1970, and only for people
-    problem         why the last attempt has failed
-    is_watching     the action is done
-    can_revert      if the unit fails, the fallbacks come back. With `is_revert`, they have come back
-    is_second_try   the unit has failed after a revert, so it gets the rejected files again
-    check_problem   a check fails with the old files and with the new ones
-    has_failed      the unit has failed since it last worked, which may have stopped its dependents
-    had_process     the unit had one before the change. A forking service may be active without
-    """
-
-    verb: Verb
-    spread: float
-    due_at: float = 0.0
-    problem: str = ""
+class UnitRecord(msgspec.Struct):
+    phase: Phase = Phase.IDLE
+    verdict: Verdict = Verdict.STARTING
+    watch: Watch | None = None
+    verb: Verb = "reload"  # What the replaced files need.
+    settle: float = 0.0
     replaced_at: float | None = None
-    is_watching: bool = False
-    can_revert: bool = False
-    is_revert: bool = False
-    is_second_try: bool = False
-    check_problem: str = ""
-    has_failed: bool = False
-    had_process: bool = False
+    act_at: float = 0.0
+    problem: str = ""  # Why the unit has failed with every set. It stays until the unit works, or gets a new value.
 
 
-class State(msgspec.Struct, frozen=True):
-    """`is_busy`: a change may be made or taken back soon. `crash_loops` are units. `retries` counts people's requests.
-    `parts` and `dependents` have, for each unit, those that worked before its last change.
-    """
+class State(msgspec.Struct):
+    """The role `client` reads `is_busy` and `can_revert` before it removes the service."""
 
     revision: str = ""
     deliveries: dict[str, DeliveryRecord] = {}
-    pending: dict[str, PendingAction] = {}
+    units: dict[str, UnitRecord] = {}
     boot: str = ""
-    is_busy: bool = False
-    crash_loops: list[str] = []
-    retries: int = 0
-    parts: dict[str, list[str]] = {}
-    dependents: dict[str, list[str]] = {}
+    is_busy: bool = False  # A change may be made or taken back soon.
+    can_revert: bool = False  # A unit may still need its old files.
+    retries: int = 0  # It counts people's requests.
 
-    def in_boot(self, boot: str) -> "State":
+    def enter_boot(self, boot: str) -> None:
         """After a boot, everything that the state names has happened before each unit started."""
-        if self.boot in ("", boot):
-            return replace(self, boot=boot)
-        deliveries = {
-            name: replace(each, undo=each.undo and replace(each.undo, saved_at=0.0), is_repaired=False)
-            for name, each in self.deliveries.items()
-        }
-        pending = {unit: replace(each, replaced_at=0.0) for unit, each in self.pending.items()}
-        return replace(self, deliveries=deliveries, pending=pending, boot=boot, crash_loops=[])
+        if self.boot not in ("", boot):
+            for record in self.deliveries.values():
+                record.is_repaired = False
+                for old in filter(None, (record.undo, record.fallback)):
+                    old.saved_at = 0.0
+            for unit in self.units.values():
+                unit.replaced_at = unit.act_at = 0.0
+                if unit.watch is not None:
+                    unit.watch = Watch(unit.watch.units, unit.watch.disabled_units, unit.watch.had_process)
+        self.boot = boot
 
 
 def read_state(path: Path) -> State:
     """A missing or damaged file counts as empty, because the service compares all files at its start. Raises OSError."""
     try:
-        return msgspec.json.decode(path.read_bytes(), type=State)
-    except (FileNotFoundError, ValueError):
+        document = msgspec.json.decode(path.read_bytes(), type=dict)
+        return msgspec.convert(upgrade_state(document, time.monotonic(), time.time()) if "pending" in document else document, State)
+    except (FileNotFoundError, ValueError, LookupError, TypeError):
         return State()
 
 
-def write_state(path: Path, state: State) -> None:
+def write_state(path: Path, encoded: bytes) -> None:
     """Raises OSError."""
     staged = path.with_suffix(".new")
     with staged.open("wb") as stream:
-        stream.write(msgspec.json.encode(state))
+        stream.write(encoded)
         stream.flush()
         os.fsync(stream.fileno())
     staged.replace(path)

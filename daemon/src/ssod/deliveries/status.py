@@ -1,5 +1,6 @@
 """Compares what this host has with what the servers have. It reads no masked value."""
 
+import shlex
 from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Literal, NamedTuple
@@ -11,9 +12,11 @@ from ssod.client.exchange import Request, api_path
 from ssod.deliveries.certificate import describe_expiry, explain_outage
 from ssod.deliveries.follower import describe_error, is_refusal
 from ssod.deliveries.plan import Delivery, Plan
-from ssod.deliveries.state import DeliveryRecord, State
+from ssod.deliveries.state import DeliveryRecord, State, UnitRecord
 from ssod.deliveries.template import Template
+from ssod.deliveries.transitions import Phase
 from ssod.deliveries.units import UnitView
+from ssod.deliveries.verdict import Judge, Verdict
 from ssod.remote import RemoteClient
 from ssod.schemas.applications import ConfigLine, Configs
 
@@ -44,7 +47,10 @@ class HostView(NamedTuple):
 
 
 class DeliveryStatus(msgspec.Struct, frozen=True):
-    """`versions` are those in the file, and `newest` those of the servers. A `warning` changes no exit code."""
+    """`versions` are those in the file, and `newest` those of the servers. A `warning` changes no exit code.
+
+    `verdict` is about the delivery's unit. `units_down` worked when the open change began, and do not work now.
+    """
 
     name: str
     state: DeliveryState
@@ -52,6 +58,8 @@ class DeliveryStatus(msgspec.Struct, frozen=True):
     newest: dict[str, int]
     detail: str
     warning: str = ""
+    verdict: Verdict | None = None
+    units_down: list[str] = []
 
 
 class Status(msgspec.Struct, frozen=True):
@@ -94,16 +102,18 @@ def build_status(plan: Plan, host: HostView, servers: ServerView, expiry: float 
     for delivery in plan.deliveries:
         template, record = delivery.parse_template(), host.state.deliveries.get(delivery.name, DeliveryRecord())
         newest = {str(each): servers.configs[str(each)].version for each in template.configs if str(each) in servers.configs}
-        refusal = next(
-            (servers.refusals[each.application] for each in template.configs if each.application in servers.refusals), ""
-        )
         state, detail = judge_delivery(delivery, host, newest)
-        if refusal:
+        if refusal := next(filter(None, (servers.refusals.get(each.application) for each in template.configs)), ""):
             state, detail = "failed", refusal
         if state in ("current", "pending") and host.state.revision != plan.revision:
             state, detail = "waiting", "the service runs with earlier settings. Next: run site.yml"
         warning = "; ".join(filter(None, (record.warning, *host.warnings.get(delivery.name, ()))))
-        deliveries.append(DeliveryStatus(delivery.name, state, record.versions, newest, detail, warning))
+        status = DeliveryStatus(delivery.name, state, record.versions, newest, detail, warning)
+        if delivery.action:
+            unit, judge = _read_unit(delivery.action.unit, host)
+            down = [] if unit.phase in (Phase.DOWN, Phase.STARTING_ONCE) else judge.list_units_down()
+            status = msgspec.structs.replace(status, verdict=judge.give_verdict().verdict, units_down=down)
+        deliveries.append(status)
     revision, outage = host.state.revision if host.is_running else "", explain_outage(servers.outage, expiry, host.now)
     return Status(host.is_running, revision, outage, deliveries, describe_expiry(expiry, host.now))
 
@@ -112,16 +122,17 @@ def judge_delivery(delivery: Delivery, host: HostView, newest: Mapping[str, int]
     record = host.state.deliveries.get(delivery.name, DeliveryRecord())
     of_unit = _judge_unit(delivery.action.unit, host) if delivery.action else ("current", "")
     of_file = _judge_file(record, host.stamps[delivery.name], newest or {})
-    # Without a server, the unit is still the one thing that is known.
-    return of_unit if of_file[0] == "current" or (of_file[0], of_unit[0]) == ("waiting", "unit-failed") else of_file
+    is_unit_worse = of_unit[0] == "unit-failed" and of_file[0] in ("waiting", "reverted")
+    return of_unit if of_file[0] == "current" or is_unit_worse else of_file
 
 
 def _judge_file(record: DeliveryRecord, stamp: str, newest: Mapping[str, int]) -> tuple[DeliveryState, str]:
     if record.problem:
         return "failed", record.problem
-    if record.reverted:
-        tried = ", ".join(f"{name} version {version}" for name, version in record.incoming.items())
-        return "reverted", f"with {tried}, {record.reverted}. Next: correct the value, or run `ssoctl deliver retry`"
+    if held := record.held:
+        tried = ", ".join(f"{name} version {version}" for name, version in held.versions.items())
+        detail = f"with {tried}, {held.reason}. Next: correct the value, or run `ssoctl deliver retry`"
+        return "reverted" if held.held_by == "unit" else "failed", detail
     # A boot erases a file below /run, and it stays away until a server answers.
     if record.versions and stamp != record.stamp and record.undo is None and (stamp or record.is_checked):
         conflict = ", again. Does the program write to it? To put it back, run `ssoctl deliver retry`" if record.is_repaired else ""
@@ -134,20 +145,27 @@ def _judge_file(record: DeliveryRecord, stamp: str, newest: Mapping[str, int]) -
     return "current", ""
 
 
+def _read_unit(name: str, host: HostView) -> tuple[UnitRecord, Judge]:
+    record = host.state.units.get(name, UnitRecord())
+    return record, Judge(host.units[name], record.watch, record.settle, host.monotonic)
+
+
 def _judge_unit(name: str, host: HostView) -> tuple[DeliveryState, str]:
-    unit, pending = host.units[name], host.state.pending.get(name)
-    if pending is not None and pending.problem:
-        return "unit-failed", pending.problem
-    if pending is not None and unit.condition == "starting" and host.now > pending.due_at:
-        is_late = host.now > pending.due_at + MAX_START_SECONDS
-        return "unit-failed" if is_late else "pending", f"{name} is still starting. Next: journalctl -u {name}"
-    if pending is not None and (host.is_running or not unit.is_down):
-        seconds = f"{max(0, pending.due_at - host.now):.0f} s"
-        return "pending", f"watching {name} for {seconds}" if pending.is_watching else f"{pending.verb} of {name} in {seconds}"
-    for each, view in ((name, unit), *sorted(unit.parts.items())):
-        next_step = f"Next: journalctl -u {each}"
-        if view.condition == "failed":
-            return "unit-failed", f"{each} has failed. {next_step}"
-        if view.is_crashing(host.monotonic) or (name in host.state.crash_loops and view.restarts and view.condition != "stopped"):
-            return "unit-failed", f"{each} crashes, and systemd has started it again {view.restarts} times. {next_step}"
-    return ("unit-failed", f"the state of {name} is not known: {unit.problem}") if unit.problem else ("current", "")
+    record, judge = _read_unit(name, host)
+    finding, is_open, pending = judge.give_verdict(), record.phase not in (Phase.IDLE, Phase.DOWN), ""
+    failure = judge.unit.problem and f"the state of {name} is not known: {judge.unit.problem}"
+    if record.watch and finding.verdict is Verdict.BROKEN and not (is_open and host.is_running):
+        failure = finding.reason
+    elif is_open and finding.verdict is Verdict.STOPPED:
+        pending = f"{name} was stopped during the change. It is watched again at its next start"
+    elif record.watch and judge.unit.condition == "starting" and judge.now > record.act_at:
+        pending = f"{name} is still starting"
+        failure = pending if judge.now > max(record.act_at, judge.unit.started_at) + MAX_START_SECONDS else ""
+    elif record.phase in (Phase.WAITING, Phase.REVERTING, Phase.STARTING_ONCE):
+        pending = f"{record.verb} of {name} in {max(0, record.act_at - judge.now):.0f} s"
+    elif record.watch and (record.phase is Phase.WATCHING or finding.verdict in (Verdict.STARTING, Verdict.BROKEN)):
+        left = max(record.watch.acted_at, judge.unit.ready_at) + record.settle - judge.now
+        pending = f"watching {name} for {max(0, left):.0f} s"
+    if failure := failure or record.problem or (not pending and judge.describe_failure()) or "":
+        return "unit-failed", f"{failure}. Next: journalctl -u {shlex.quote(name)}"
+    return "pending" if pending else "current", pending

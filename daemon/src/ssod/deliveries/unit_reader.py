@@ -2,7 +2,7 @@
 
 import functools
 import itertools
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from ssod.deliveries import systemd
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.plan import Plan
-from ssod.deliveries.units import PROPERTIES, Run, UnitView, find_last_change, judge_unit, list_sockets
+from ssod.deliveries.units import PROPERTIES, Run, UnitView, judge_unit, list_sockets, split_units
 
 _PARTS, _DEPENDENTS = ("ConsistsOf", "PropagatesReloadTo"), ("RequiredBy", "BoundBy")
-_PROPERTIES = ("Id", "BindsTo", "StateChangeTimestampMonotonic", *_PARTS, *_DEPENDENTS, *PROPERTIES)
+_PROPERTIES = ("Id", *_PARTS, *_DEPENDENTS, *PROPERTIES)
 # The MESSAGE_ID of a unit's start, of a request to stop it, of its end without an error, and of its failure (systemd's catalog).
 _STARTED, _STOPPING, _ENDED, _FAILED = (
     "39f53479d3a045ac8e11786248231fbf",
@@ -54,30 +54,31 @@ class _Journal(NamedTuple):
         return Run()
 
 
-def read_unit(unit: str) -> UnitView:
+def read_unit(unit: str, watched_units: Collection[str] = ()) -> UnitView:
+    """systemd may no longer list a dependent that has stopped. So `watched_units` count as dependents too."""
     try:
-        shown = _read_tied_units(unit)
-        bindings = sorted(_list_ties(shown, [unit], ["BindsTo"])) if shown[unit].get("ActiveState") != "active" else []
-        binding_changed_at = find_last_change(systemd.read_units(bindings, *_PROPERTIES).values() if bindings else ())
+        shown = _read_tied_units({unit, *watched_units})
     except DeliveryError as error:
-        return UnitView(problem=str(error))
+        return UnitView(unit, problem=str(error))
     views = {
-        name: judge_unit(each, _Journal(each.get("Id") or name, each.get("StateChangeTimestampMonotonic", "")))
+        name: judge_unit(name, each, _Journal(each.get("Id") or name, each.get("StateChangeTimestampMonotonic", "")))
         for name, each in shown.items()
     }
+    view, own = views[unit], {unit, shown[unit].get("Id", unit)}
     parts = _follow(shown, [unit], (*_PARTS, *_DEPENDENTS) if unit.endswith(".target") else _PARTS)
-    dependents = _follow(shown, _list_ties(shown, parts, _DEPENDENTS), (*_PARTS, *_DEPENDENTS))
-    own = {unit, shown[unit].get("Id", unit)}
-    view = views[unit].bound_to(views[name] for name in parts - own if own & _list_ties(shown, [name], ["BoundBy"]))
+    dependents = _follow(shown, _list_ties(shown, parts, _DEPENDENTS), (*_PARTS, *_DEPENDENTS)) | (set(watched_units) - parts)
+    # If a part fails that the unit is bound to, systemd stops the unit. A person's stop would have stopped the part too.
+    bindings = (views[name] for name in parts - own if own & _list_ties(shown, [name], ["BoundBy"]))
+    has_failed_binding = any(each.is_down or each.condition == "ended" or (each.is_up and each.restarts) for each in bindings)
     return view._replace(
-        binding_changed_at=binding_changed_at if view.condition == "stopped" else view.binding_changed_at,
-        parts={name: views[name] for name in parts - own},
-        dependents={name: views[name] for name in dependents - own},
+        condition="failed" if view.condition == "stopped" and has_failed_binding else view.condition,
+        parts=tuple(views[name] for name in sorted(parts - own)),
+        dependents=tuple(views[name] for name in sorted(dependents - own)),
     )
 
 
-def _read_tied_units(unit: str) -> Properties:
-    shown, names = dict[str, Mapping[str, str]](), {unit}
+def _read_tied_units(names: set[str]) -> Properties:
+    shown = dict[str, Mapping[str, str]]()
     while names:
         shown |= systemd.read_units(sorted(names), *_PROPERTIES)
         names = _list_ties(shown, names, (*_PARTS, *_DEPENDENTS)) - shown.keys()
@@ -85,8 +86,7 @@ def _read_tied_units(unit: str) -> Properties:
 
 
 def _list_ties(shown: Properties, names: Iterable[str], ties: Iterable[str]) -> set[str]:
-    words = (word for name, tie in itertools.product(names, ties) for word in shown[name].get(tie, "").split())
-    return {word[1:-1].replace("\\\\", "\\") if word.startswith('"') else word for word in words}  # systemctl quotes a backslash
+    return {unit for name, tie in itertools.product(names, ties) for unit in split_units(shown[name].get(tie, ""))}
 
 
 def _follow(shown: Properties, first: Iterable[str], ties: Iterable[str]) -> set[str]:

@@ -1,48 +1,48 @@
 """Judges the condition of a unit from what systemd shows of it."""
 
-import math
 import signal
-from collections.abc import Container, Iterable, Mapping
-from types import MappingProxyType
+from collections.abc import Mapping
 from typing import Literal, NamedTuple, Protocol
 
 # `restarting`: it has crashed, and systemd will start it again. `ended`: it has ended by itself, without an error.
-# `stopped`: a person has stopped it, or it runs only on demand.
-Condition = Literal["running", "starting", "stopping", "restarting", "failed", "ended", "stopped", "unknown"]
+# `stopped`: a person has stopped it. `idle`: a socket, a timer or a planned restart will start it, or it is a job.
+Condition = Literal["running", "starting", "stopping", "restarting", "failed", "ended", "stopped", "idle", "unknown"]
 
 PROPERTIES = (
-    *("ActiveState", "SubState", "Result", "Type", "RemainAfterExit", "TriggeredBy", "Job", "RuntimeMaxUSec"),
-    *("NRestarts", "ExecMainCode", "ExecMainStatus", "InactiveExitTimestampMonotonic"),
+    *("ActiveState", "SubState", "Result", "Type", "RemainAfterExit", "TriggeredBy", "Job", "RuntimeMaxUSec", "UnitFileState"),
+    *("NRestarts", "ExecMainCode", "ExecMainStatus", "InactiveExitTimestampMonotonic", "StateChangeTimestampMonotonic"),
     *("ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic", "ExecMainExitTimestampMonotonic"),
 )
-# After repeated crashes, a unit must run this long before it counts as working (seconds).
-STABLE_SECONDS = 15.0
+# After repeated crashes, a unit must run this long before it counts as working. Crashes that are further apart than the second
+# time are no loop (seconds).
+STABLE_SECONDS, MAX_CRASH_INTERVAL = 15.0, 300.0
 # ExecMainCode and ExecMainStatus after a SIGTERM. Java and shells end with 128 plus the signal.
 _TERMINATED = {("1", str(128 + signal.SIGTERM)), ("2", str(int(signal.SIGTERM)))}
-_WORST_FIRST: tuple[Condition, ...] = ("failed", "restarting", "ended", "starting")
+
+
+class Run(NamedTuple):
+    """One run of a program. `result` is that of systemd, such as `success` or `timeout`."""
+
+    seconds: float = 0.0
+    result: str = ""
+    started_at: float = 0.0
 
 
 class UnitView(NamedTuple):
-    """`restarts` counts those by systemd. With `recycles`, the last one was planned. `started_at` is by the monotonic clock.
-    `problem` says why the condition is unknown.
-    `quit_at` is the start of the last run, if a service with a socket has ended it early.
-    `is_job`: each start does some work, and ends. `has_no_process`: a forking service is active, but its daemon is not there.
-    `binding_changed_at`: the last change of the units in `BindsTo=` of a stopped unit. It is infinite while one of them starts.
+    """The state of one systemd unit. Times are by the monotonic clock."""
 
-    `parts` are restarted or reloaded with the unit, such as the services of a target. `dependents` stop if the unit fails.
-    """
-
+    name: str = ""
     condition: Condition = "unknown"
-    restarts: int = 0
+    restarts: int = 0  # By systemd, after a crash.
     started_at: float = 0.0
-    problem: str = ""
-    recycles: bool = False
-    quit_at: float = 0.0
-    is_job: bool = False
-    has_no_process: bool = False
-    binding_changed_at: float = -math.inf
-    parts: Mapping[str, "UnitView"] = MappingProxyType({})
-    dependents: Mapping[str, "UnitView"] = MappingProxyType({})
+    ready_at: float = 0.0
+    changed_at: float = 0.0
+    last_run: Run = Run()  # Only if the program has ended by itself, and that was not its normal course.
+    is_disabled: bool = False  # Or masked.
+    has_no_process: bool = False  # A forking service is active, but its daemon is not there.
+    problem: str = ""  # Why the condition is unknown.
+    parts: tuple["UnitView", ...] = ()  # They are restarted or reloaded with the unit, such as the services of a target.
+    dependents: tuple["UnitView", ...] = ()  # They stop if the unit fails.
 
     @property
     def is_down(self) -> bool:
@@ -52,81 +52,60 @@ class UnitView(NamedTuple):
     def is_up(self) -> bool:
         return self.condition in ("running", "starting")
 
-    def is_crashing(self, now: float) -> bool:
-        """Between two crashes, a unit can look healthy."""
-        is_young = self.is_up and self.restarts > 1 and now < self.started_at + STABLE_SECONDS
-        return not self.recycles and (self.is_down or is_young)
+    def with_tied_units(self) -> tuple["UnitView", ...]:
+        return (self, *self.parts, *self.dependents)
 
-    def may_return(self, now: float) -> bool:
-        """It may have stopped with a unit that it is bound to. That unit's revert then starts it again."""
-        return now < self.binding_changed_at + STABLE_SECONDS
-
-    def bound_to(self, parts: Iterable["UnitView"]) -> "UnitView":
-        """If one of these parts fails, systemd stops the unit. A person's stop would have stopped the part too."""
-        has_failed = any(each.is_down or each.condition == "ended" or (each.is_up and each.restarts) for each in parts)
-        return self._replace(condition="failed") if has_failed and self.condition == "stopped" else self
-
-    def with_parts(self, names: Container[str]) -> "UnitView":
-        """The unit and these parts as one unit, which is as bad as the worst of them."""
-        if not (parts := [each for name, each in self.parts.items() if name in names and each.condition != "stopped"]):
-            return self
-        conditions = {"starting" if each.condition == "stopping" else each.condition for each in parts if self.is_up}
-        return self._replace(
-            condition=next((each for each in _WORST_FIRST if each in conditions), self.condition),
-            restarts=sum(each.restarts for each in (self, *parts)),
-            started_at=max(each.started_at for each in (self, *parts)),
-            quit_at=max(each.quit_at for each in (self, *parts)),
-            recycles=all(each.recycles for each in (self, *parts) if each.restarts or not each.is_up),
-        )
-
-
-class Run(NamedTuple):
-    """`result` is that of systemd, such as `success` or `timeout`. `started_at` is by the monotonic clock."""
-
-    seconds: float = 0.0
-    result: str = ""
-    started_at: float = 0.0
-
-    @property
-    def has_quit_early(self) -> bool:
-        return self.result == "success" and self.seconds < STABLE_SECONDS
+    def is_crashing(self, now: float, settle: float) -> bool:
+        """Whether it has crashed twice. Between two crashes, it can look healthy, so it must run longer than it did before."""
+        if self.last_run.seconds > max(MAX_CRASH_INTERVAL, settle):
+            return False
+        if self.condition == "restarting":
+            return self.restarts > 0
+        return self.is_up and self.restarts > 1 and now < self.started_at + max(STABLE_SECONDS, 1.5 * self.last_run.seconds)
 
 
 class Journal(Protocol):
     def read_last_job(self) -> str:
-        """Its type, or an empty text."""
+        """Return the type of the unit's last job, such as `start`, or "" if the journal has none."""
 
     def read_last_run(self) -> Run:
-        """The last one that has ended. It is empty if a stop or a restart has ended it."""
+        """Return the last run that has ended. It is empty if a stop or a restart has ended it."""
 
 
-def judge_unit(properties: Mapping[str, str], journal: Journal) -> UnitView:
-    restarts, started_at = (int(properties.get(name) or 0) for name in ("NRestarts", "InactiveExitTimestampMonotonic"))
-    condition = _judge_condition(properties, journal)
-    is_restarted = properties.get("SubState", "").startswith("auto-restart") or (restarts and condition in ("running", "starting"))
-    run = journal.read_last_run() if is_restarted else Run()
-    is_planned = run.result == "success" or (run.result == "timeout" and properties.get("RuntimeMaxUSec") != "infinity")
-    view = UnitView(condition, restarts, started_at / 1e6, recycles=is_planned and run.seconds >= STABLE_SECONDS)
-    has_no_process = (properties.get("Type"), properties.get("SubState")) == ("forking", "exited")
-    view = view._replace(is_job=_is_job(properties), has_no_process=has_no_process)
+def judge_unit(name: str, properties: Mapping[str, str], journal: Journal) -> UnitView:
+    started, ready, changed = (_read_time(properties, each) for each in ("InactiveExit", "ActiveEnter", "StateChange"))
+    view = UnitView(name, _judge_condition(properties, journal), int(properties.get("NRestarts") or 0), started, ready, changed)
+    view = view._replace(
+        is_disabled=properties.get("UnitFileState") in ("disabled", "masked", "masked-runtime"),
+        has_no_process=(properties.get("Type"), properties.get("SubState")) == ("forking", "exited"),
+    )
+    if view.condition in ("restarting", "ended") or (view.restarts and view.is_up):
+        run = journal.read_last_run()
+        is_timed = run.result == "timeout" and properties.get("RuntimeMaxUSec") != "infinity"
+        if view.condition == "ended" or run.seconds < STABLE_SECONDS or not (is_timed or run.result == "success"):
+            return view._replace(last_run=run)
+        # This restart was planned.
+        view = view._replace(restarts=0, condition=view.condition if view.is_up else "idle")
+        return view._replace(ready_at=0.0) if is_timed else view._replace(last_run=run)
     # A service with a socket may end when it is idle. A waiting client starts it again at once, and systemd does not count that.
-    if list_sockets(properties) and properties.get("Type") != "oneshot" and (run := journal.read_last_run()).has_quit_early:
-        has_ended = properties.get("ActiveState") == "inactive" and condition == "stopped"
-        return view._replace(condition="ended" if has_ended else condition, quit_at=run.started_at)
+    if list_sockets(properties) and properties.get("Type") != "oneshot":
+        run = journal.read_last_run()
+        return view._replace(last_run=run) if run.result == "success" and run.seconds < STABLE_SECONDS else view
     return view
 
 
-def find_last_change(units: Iterable[Mapping[str, str]]) -> float:
-    """By the monotonic clock. It is infinite while one of the units starts."""
-    times = (
-        math.inf if each.get("ActiveState") == "activating" else int(each.get("StateChangeTimestampMonotonic") or 0) / 1e6
-        for each in units
-    )
-    return max(times, default=-math.inf)
+def _read_time(properties: Mapping[str, str], event: str) -> float:
+    return int(properties.get(f"{event}TimestampMonotonic") or 0) / 1e6
+
+
+def split_units(text: str) -> list[str]:
+    return [
+        word[1:-1].replace("\\\\", "\\") if word.startswith('"') else word for word in text.split()
+    ]  # systemctl quotes a backslash
 
 
 def list_sockets(properties: Mapping[str, str]) -> list[str]:
-    return [name for name in properties.get("TriggeredBy", "").split() if name.endswith(".socket")]
+    return [name for name in split_units(properties.get("TriggeredBy", "")) if name.endswith(".socket")]
 
 
 def _is_job(properties: Mapping[str, str]) -> bool:
@@ -136,7 +115,7 @@ def _is_job(properties: Mapping[str, str]) -> bool:
 def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
     """LogLevelMax= hides the jobs from the journal. But at a stop, a unit ceases to be active before its process ends."""
     events = ("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit")
-    started, entered, left, exited = (int(properties.get(f"{each}TimestampMonotonic") or 0) for each in events)
+    started, entered, left, exited = (_read_time(properties, each) for each in events)
     if (job := journal.read_last_job()) or not 0 < started <= min(entered, exited):
         return job
     return "stop" if left < exited and properties.get("Result") in ("success", "exit-code", "signal") else "start"
@@ -145,21 +124,18 @@ def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
     state, is_oneshot = properties.get("ActiveState"), properties.get("Type") == "oneshot"
     if properties.get("SubState", "").startswith("auto-restart"):
-        return "ended" if properties.get("Result") == "success" else "restarting"
+        return "restarting"
     if state == "deactivating":
         return "stopping"
     if state == "activating" or properties.get("Job"):
         # A restart would kill a job halfway.
-        return "stopped" if _is_job(properties) else "starting"
+        return "idle" if _is_job(properties) else "starting"
     if state == "failed":
         # systemd also sends SIGTERM, after a timeout. Then the result differs.
         is_terminated = (properties.get("ExecMainCode"), properties.get("ExecMainStatus")) in _TERMINATED
         is_terminated &= properties.get("Result") in ("exit-code", "signal")
         last_job = _find_last_job(properties, journal)
         return "stopped" if last_job == "stop" or (is_terminated and not last_job) else "failed"
-    if state == "inactive":
-        runs_on_demand = is_oneshot or properties.get("TriggeredBy")
-        return (
-            "ended" if not runs_on_demand and _find_last_job(properties, journal) in ("start", "restart", "reload") else "stopped"
-        )
-    return "running"
+    if state == "inactive" and not (_is_job(properties) or properties.get("TriggeredBy")):
+        return "ended" if not is_oneshot and _find_last_job(properties, journal) in ("start", "restart", "reload") else "stopped"
+    return "idle" if state == "inactive" else "running"

@@ -3,7 +3,7 @@
 import errno
 import os
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -47,20 +47,18 @@ class FileWriter:
         permissions = resolve_permissions(self._delivery)
         with self._destination() as destination:
             present = destination.read()
-        is_changed = present is None or present.is_link or self._open(present.content) != content
+        is_changed = present is None or present.is_link or self.decode(present.content) != content
         # Also check a current file once. Otherwise, a wrong command would be noticed only when a password has changed.
         if is_changed or not self._has_validated:
             self._validate(content)
             self._has_validated = True
         if present is not None and not is_changed and present.permissions != permissions:
-            self.write(content, lambda: None)
+            self.write(content)
         return present, is_changed
 
     def stage(self, content: bytes) -> None:
         """Call `commit` or `discard` afterwards."""
-        name = self._delivery.credential
-        stored = systemd.encrypt_credential(name, content) if name else content
-        self._stage_stored(PresentFile(stored, resolve_permissions(self._delivery), {}))
+        self._stage_stored(self.encode(content))
 
     def _stage_stored(self, file: PresentFile) -> None:
         with self._destination() as destination:
@@ -83,10 +81,9 @@ class FileWriter:
         with suppress(DeliveryError, OSError), open_destination(self._delivery.dest) as destination:
             destination.discard()
 
-    def write(self, content: bytes, before_rename: Callable[[], None]) -> None:
+    def write(self, content: bytes) -> None:
         try:
             self.stage(content)
-            before_rename()
             self.commit()
         finally:
             self.discard()
@@ -118,7 +115,11 @@ class FileWriter:
         else:
             self.commit()
 
-    def _open(self, stored: bytes) -> bytes | None:
+    def encode(self, content: bytes) -> PresentFile:
+        name = self._delivery.credential
+        return PresentFile(systemd.encrypt_credential(name, content) if name else content, resolve_permissions(self._delivery), {})
+
+    def decode(self, stored: bytes) -> bytes | None:
         return systemd.decrypt_credential(self._delivery.credential, stored) if self._delivery.credential else stored
 
     def _validate(self, content: bytes) -> None:

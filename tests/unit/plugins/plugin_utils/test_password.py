@@ -152,3 +152,9 @@ def test_host_that_has_refused_or_reverted_fails_a_change(state: str, version: i
     found = _password.judge_deliveries(results=[result], entry="a/db", version=2)
     assert {kind: lines[0] for kind, lines in found.items() if lines} == ({verdict: f"web1: /a is {state}"} if verdict else {})
     assert _password.has_delivered(result=result, entry="a/db", version=2) == (not verdict)
+
+
+def test_unit_that_is_still_not_up_fails_a_change() -> None:
+    deliveries = [{"name": "/a", "state": "pending", "versions": {"a/db": 2}, "detail": "a is still starting", "units_down": ["a"]}]
+    result = {"_sso_password_host": "web1", "stdout": json.dumps({"is_running": True, "deliveries": deliveries})}
+    assert _password.judge_deliveries(results=[result], entry="a/db", version=2)["errors"][0] == "web1: /a is pending (a is still starting)"

@@ -29,6 +29,7 @@ from ssod.deliveries.state import State, find_lock_holder, lock_state, read_stat
 from ssod.deliveries.status import HostView, Status, ask_servers, build_status, is_settled
 from ssod.deliveries.template import ConfigName
 from ssod.deliveries.unit_reader import merge_aliases, read_unit
+from ssod.deliveries.verdict import Verdict
 from ssod.remote import RemoteClient
 
 DEFAULT_PLAN = Path("/etc/ssoctl/deliveries.json")
@@ -90,11 +91,11 @@ def check(
     echo(f"deliveries that can work: {len(plan.deliveries)}")
 
 
-def _list_installed(plan: Plan) -> list[str]:
+def _list_installed(plan: Plan) -> set[str]:
     """Only root may read the state. For other users, all deliveries count as installed, which turns some errors into warnings."""
     with suppress(NotAllowed), _reading_state():
-        return list(read_state(plan.state_file).deliveries)
-    return [each.name for each in plan.deliveries]
+        return set(read_state(plan.state_file).deliveries)
+    return {each.name for each in plan.deliveries}
 
 
 @app.command()
@@ -115,7 +116,7 @@ def retry(file: PlanFile = DEFAULT_PLAN) -> None:
 
 
 def _has_results(state: State) -> bool:
-    return not state.is_busy and all(each.problem and not each.is_watching for each in state.pending.values())
+    return not state.is_busy and not any(each.watch and each.verdict is Verdict.STARTING for each in state.units.values())
 
 
 def _wait_for_state(plan: Plan, seconds: float, is_done: Callable[[State], bool]) -> bool:
@@ -175,7 +176,8 @@ def _read_plan(file: Path) -> Plan:
 
 def _read_host(plan: Plan) -> HostView:
     """A file that the service replaces during this read would look like somebody else's change."""
-    units = {unit: read_unit(unit) for unit in {each.action.unit for each in plan.deliveries if each.action}}
+    watched = {unit: each.watch.units for unit, each in read_state(plan.state_file).units.items() if each.watch}
+    units = {unit: read_unit(unit, watched.get(unit, ())) for unit in {each.action.unit for each in plan.deliveries if each.action}}
     warnings = {each.name: find_warnings(each) for each in plan.deliveries}
     while True:
         state, stamps = read_state(plan.state_file), {each.name: read_stamp(each.dest) for each in plan.deliveries}

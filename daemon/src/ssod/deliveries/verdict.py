@@ -1,0 +1,149 @@
+"""Judges whether a unit works, and which units an action must reach. The table and its executor know nothing of systemd."""
+
+import math
+from enum import Enum
+from typing import NamedTuple
+
+import msgspec
+
+from ssod.deliveries.jobs import Act
+from ssod.deliveries.plan import Verb
+from ssod.deliveries.units import STABLE_SECONDS, UnitView
+
+# A unit that waits longer for systemd's restart stays down (seconds).
+MAX_RESTART_WAIT = 30.0
+# systemd drops a reload during a start, and its signal kills a program that has no handler yet (seconds).
+MIN_AGE_FOR_RELOAD = 3.0
+
+
+class Verdict(Enum):
+    WORKING = "working"  # It runs. After an action or a crash, it has run for `settle`.
+    STARTING = "starting"  # It may still work: it starts, has not run for `settle` yet, or has crashed once.
+    BROKEN = "broken"  # It stays down, has crashed twice or has ended, or its reload or `check` has failed.
+    STOPPED = "stopped"  # A person has stopped, disabled or masked it, or it runs only on demand.
+
+
+class Finding(NamedTuple):
+    verdict: Verdict
+    reason: str = ""
+
+
+class Watch(msgspec.Struct):
+    """What is known of a unit during a change. Times are by the monotonic clock."""
+
+    units: frozenset[str] = frozenset()  # Those that worked: the unit, its parts and its dependents.
+    disabled_units: frozenset[str] = frozenset()  # Those of them that ran although they were disabled or masked.
+    had_process: bool = False  # A forking service may be active without one.
+    acted_at: float = 0.0
+    action_error: str = ""
+    has_failed: bool = False  # Since the unit last worked. Then systemd may have stopped its dependents.
+    dependents_started_for: float | None = None  # The start of the unit after which they were last started.
+
+
+class Judge(NamedTuple):
+    """Answers questions about one reading of a unit. `watch` is None outside of a change."""
+
+    unit: UnitView
+    watch: Watch | None
+    settle: float
+    now: float
+
+    def give_verdict(self) -> Finding:
+        """The unit is as bad as the worst of its parts. A part that did not work before the change does not count."""
+        own = self._judge(self.unit)
+        if self.watch is None or own.verdict is Verdict.STOPPED:
+            return own
+        findings = [own, *(self._judge(each) for each in self.unit.parts if each.name in self.watch.units)]
+        if self.watch.action_error and self.unit.is_up and self.unit.started_at < self.watch.acted_at:
+            findings.append(Finding(Verdict.BROKEN, self.watch.action_error))
+        return next((each for worst in (Verdict.BROKEN, Verdict.STARTING) for each in findings if each.verdict is worst), own)
+
+    def _judge(self, unit: UnitView) -> Finding:
+        finding = self._judge_state(unit)
+        if self._is_locked(unit) and (finding.verdict is Verdict.BROKEN or unit.is_down):
+            return Finding(Verdict.STOPPED)
+        return finding
+
+    def _is_locked(self, unit: UnitView) -> bool:
+        return unit.is_disabled and not (self.watch and unit.name in self.watch.disabled_units)
+
+    def _judge_state(self, unit: UnitView) -> Finding:
+        watch, run, ended = self.watch, unit.last_run, Finding(Verdict.BROKEN, f"{unit.name} has ended")
+        is_watched = watch is not None and unit.name in watch.units
+        stays_down = unit.condition == "restarting" and (watch is None or self.now > unit.changed_at + MAX_RESTART_WAIT)
+        if unit.condition == "failed" or stays_down or unit.is_crashing(self.now, self.settle):
+            return Finding(Verdict.BROKEN, f"{unit.name} has failed")
+        if unit.condition == "ended" or (unit is self.unit and unit.has_no_process and watch and watch.had_process):
+            was_daemon = run.result == "success" and (unit.restarts or run.seconds >= min(self.settle, STABLE_SECONDS))
+            return ended if is_watched or was_daemon else Finding(Verdict.STOPPED)
+        if unit.condition == "stopped" or (unit.condition == "idle" and not is_watched):
+            return Finding(Verdict.STOPPED)
+        acted_at = watch.acted_at if watch else -math.inf
+        must_settle = watch is not None or unit.restarts or run.result
+        if unit.condition == "running" and not (must_settle and self.now < max(acted_at, unit.ready_at) + self.settle):
+            return Finding(Verdict.WORKING)
+        # A socket or Restart=always starts such a program again, so only the journal shows its end.
+        if run.result == "success" and acted_at < run.started_at + run.seconds < max(acted_at, run.started_at) + self.settle:
+            return ended
+        return Finding(Verdict.WORKING if unit.condition == "idle" and self.now >= acted_at + self.settle else Verdict.STARTING)
+
+    def describe_failure(self) -> str:
+        """Return what is wrong with the unit or with any of its parts outside of a change, or ""."""
+        for each in (self.unit, *self.unit.parts):
+            if each.condition == "restarting" or each.is_crashing(self.now, self.settle):
+                return f"{each.name} crashes, and systemd has started it again {each.restarts} times"
+            if each.condition in ("failed", "ended") and (reason := self._judge_state(each).reason):
+                return reason
+        return ""
+
+    def list_units_down(self) -> list[str]:
+        """Return the units that worked when the change began, and do not work now."""
+        watch = self.watch or Watch()
+        bad = {Verdict.BROKEN, Verdict.STARTING} if watch.has_failed else {Verdict.BROKEN}
+        watched = {each.name: each for each in self.unit.with_tied_units() if each.name in watch.units}.values()
+        return [each.name for each in watched if each.condition not in ("running", "idle") or self._judge(each).verdict in bad]
+
+    def remember_unit(self) -> Watch:
+        working = [each for each in self.unit.with_tied_units() if each.is_up and not each.is_crashing(self.now, self.settle)]
+        names, disabled = {self.unit.name, *(each.name for each in working)}, {each.name for each in working if each.is_disabled}
+        had_process = self.unit.condition == "running" and not self.unit.has_no_process
+        return Watch(frozenset(names), frozenset(disabled), had_process, self.watch.acted_at if self.watch else 0.0)
+
+    def update_watch(self, watch: Watch) -> Act | None:
+        """Note a failure. systemd then stops the dependents for good, so return their start once the unit runs again."""
+        own = [self.unit, *(each for each in self.unit.parts if each.name in watch.units)]
+        for each in own:
+            is_healing = each.restarts and each.started_at > watch.acted_at and self._judge(each).verdict is Verdict.STARTING
+            watch.has_failed |= bool(each.is_down or is_healing or self._judge(each).verdict is Verdict.BROKEN)
+        lost = [each for each in self.unit.dependents if each.name in watch.units and not (each.is_up or self._is_locked(each))]
+        is_back = self.unit.condition == "running" and all(each.condition in ("running", "idle", "stopped") for each in own)
+        if is_back and not watch.has_failed:  # So a person has stopped them.
+            watch.units -= {each.name for each in lost if each.condition == "stopped" and each not in own}
+        started_at = max(each.started_at for each in own)
+        if not (watch.has_failed and lost and is_back) or watch.dependents_started_for == started_at:
+            return None
+        watch.dependents_started_for = started_at
+        return Act(None, starts=frozenset(each.name for each in lost))
+
+    @property
+    def is_serving(self) -> bool:
+        return self.unit.is_up and self._judge(self.unit).verdict is not Verdict.BROKEN
+
+    def has_loaded(self, replaced_at: float | None) -> bool:
+        """Whether the unit has started after its files were replaced, so that it needs no action."""
+        return self.is_serving and replaced_at is not None and self.unit.started_at > replaced_at
+
+    def plan_action(self, verb: Verb, replaced_at: float | None, *, is_first: bool) -> Act | None:
+        """Return None while the unit cannot take it. Only the first action for a value starts parts that had failed before."""
+        unit, watched = self.unit, self.watch.units if self.watch else frozenset[str]()
+        parts = (each for each in unit.parts if (is_first or each.name in watched) and not self._is_locked(each))
+        starts = frozenset(each.name for each in parts if each.is_down or self._judge(each).verdict is Verdict.BROKEN)
+        if unit.condition in ("unknown", "stopping"):
+            return None
+        if self.has_loaded(replaced_at) or (unit.condition == "idle" and self._judge(unit).verdict is not Verdict.BROKEN):
+            return Act(None, starts=starts)
+        if verb == "reload" and self.is_serving:
+            reloaded = (each for each in (unit, *unit.parts) if each is unit or (each.is_up and each.name in watched))
+            is_young = any(each.condition == "starting" or self.now < each.started_at + MIN_AGE_FOR_RELOAD for each in reloaded)
+            return None if is_young else Act("reload", starts=starts)
+        return Act("restart", watched, starts)
