@@ -10,7 +10,7 @@ import pytest
 
 SOURCE = Path(__file__).parents[1] / "src" / "ssod"
 # These packages do not run in the server.
-CLIENT_SIDE = {"cli", "client", "entsso"}
+CLIENT_SIDE = {"cli", "client", "deliveries", "entsso"}
 # These hold or connect the server's state. Elsewhere, a function may fill in a record or configure an object of a library.
 STRICT = {"node", "failover", "servers", "daemon"}
 ALLOWED = {

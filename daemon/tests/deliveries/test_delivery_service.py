@@ -134,6 +134,13 @@ def test_without_revert_the_newest_files_stay() -> None:
     assert (world.status()["password"], world.read_status()[0].units_down) == ("unit-failed", ["app.service", "bound"])
 
 
+def test_without_revert_a_program_that_ends_is_reported_and_not_run_again() -> None:
+    world = World(Settings(revert=False, ends_with_zero=True))
+    change_password(world, "wrong", is_right=False)
+    world.advance(3600)
+    assert (len(world.actions), world.status()["password"]) == (1, "unit-failed")
+
+
 def test_restart_waits_for_its_spread_unless_the_unit_is_down() -> None:
     world = World(Settings(spread=86_400, restart_seconds=None))
     change_password(world, "second")

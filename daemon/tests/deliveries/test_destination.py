@@ -13,14 +13,18 @@ import pytest
 from ssod.deliveries import old_files
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.files import Permissions, PresentFile, resolve_permissions
+from ssod.deliveries.jobs import Replace, Written
+from ssod.deliveries.offers import Offer
 from ssod.deliveries.plan import Delivery, Plan
+from ssod.deliveries.runner import JobRunner
 from ssod.deliveries.writer import FileWriter
 
 
 def write(dest: Path, content: bytes = b"new", mode: str = "0600", owner: str = str(os.getuid())) -> bool:
     writer = FileWriter(Delivery("name", (), str(dest), owner=owner, mode=mode), str(dest.parent))
     if is_changed := writer.prepare(content)[1]:
-        writer.write(content, lambda: None)
+        writer.stage(writer.encode(content))
+        writer.commit()
     return is_changed
 
 
@@ -78,13 +82,12 @@ def test_link_in_the_directory_of_another_user_is_refused(tmp_path: Path) -> Non
         write(tmp_path / "link/file")
 
 
-def test_error_before_the_rename_leaves_only_the_old_file(tmp_path: Path) -> None:
-    def fill_disk() -> None:
-        raise DeliveryError("No space left on device")
-
+def test_error_before_the_renames_leaves_only_the_old_files(tmp_path: Path) -> None:
     write(tmp_path / "file", b"old")
-    with pytest.raises(DeliveryError, match="No space left"):
-        FileWriter(Delivery("name", (), str(tmp_path / "file"), owner=str(os.getuid())), "").write(b"new", fill_disk)
+    deliveries = tuple(Delivery(name, (), str(tmp_path / name), owner=str(os.getuid())) for name in ("file", "missing/file"))
+    job = Replace({each.name: Offer("", b"new", {}, {}) for each in deliveries})
+    written = JobRunner(Plan("", "", "", deliveries)).run(job, "")
+    assert isinstance(written, Written) and list(written.problems) == ["missing/file"]
     assert [path.read_bytes() for path in tmp_path.iterdir()] == [b"old"]
 
 

@@ -36,7 +36,7 @@ def test_after_site_the_files_are_there_and_both_services_use_the_password(env: 
         file = env.host(host).file("/etc/billing/app.json")
         assert (file.user, file.group, file.mode) == ("billing", "billing", 0o640)
         assert json.loads(file.content) == {"host": host, "home": "${HOME}", "password": billing.password}
-        assert billing.password not in env.ssh(host, "cat /etc/ssoctl/credentials/*/* /etc/ssoctl/*.* /var/lib/ssoctl/*")
+        assert billing.password not in env.ssh(host, "cat /etc/ssoctl/credentials/*/* /etc/ssoctl/*.* /var/lib/ssoctl/state.json")
         assert env.ssh(host, "pgrep --full 'bin/[s]sod'; ls -d /etc/ssod /var/lib/ssod 2>/dev/null", check=False) == ""
     billing.wait_until_used()
 

@@ -99,7 +99,7 @@ def check_pending_value(plan: Plan, config: ConfigName, pending: ConfigName, cli
     present = maker.make_offers(readings, [config])
     errors = []
     for name, offer in maker.make_offers(readings | {config: readings[pending]}, [config]).items():
-        before, is_own = present[name], config in maker.configs_of(name)
+        before, is_own = present[name], config in maker.configs_of[name]
         if isinstance(offer, str) and (is_own or offer != before):
             errors.append(f"{name}: {offer}")
         elif isinstance(offer, Offer) and offer.warning and not (isinstance(before, Offer) and before.warning == offer.warning):

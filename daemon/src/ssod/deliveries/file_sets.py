@@ -93,6 +93,11 @@ class FileSets:
                     record.held.refusals, record.held.had_second_try = 0, False
         self.dirty |= names
 
+    def start_over(self) -> None:
+        self.dirty, self.retry, self.undo_retry = set(self.offers), NO_FAILURES, NO_FAILURES
+        for record in self.records.values():
+            record.is_repaired = False
+
     def forget_old(self) -> None:
         for record in self.records.values():
             record.fallback, record.newest = None, record.held

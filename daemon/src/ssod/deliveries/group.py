@@ -51,10 +51,6 @@ class Group:
         return self.record.phase in (Phase.WATCHING, Phase.REVERTED) and self.record.verdict in (Verdict.STARTING, Verdict.BROKEN)
 
     @property
-    def can_revert(self) -> bool:
-        return bool(self.files.old_set) and self.record.verdict is not Verdict.STOPPED
-
-    @property
     def is_busy(self) -> bool:
         record = self.record
         if self._is_installing or self.is_retry_requested or (self.files.dirty and not self.files.incomplete):
@@ -95,10 +91,7 @@ class Group:
     def _update_files(self, *, is_retry: bool) -> Work[None]:
         is_requested, self.is_retry_requested = self.is_retry_requested, False
         if is_requested:
-            self.files.retry = self.files.undo_retry = NO_FAILURES
-            self.files.dirty |= self.files.offers.keys()
-            for each in self.files.records.values():
-                each.is_repaired = False
+            self.files.start_over()
         yield from self.files.undo()
         if self.files.incomplete:
             return
@@ -129,8 +122,8 @@ class Group:
         return min(now + OPEN_POLL_SECONDS, due if due > now else math.inf)
 
     def _find_due_time(self) -> float:
-        if self.record.phase is Phase.PAUSING:
-            return self._pause.at
+        if self.record.phase is Phase.PAUSING:  # With `revert: false`, a program may end by design. Do not run it again.
+            return math.inf if self._judge.has_ended and not self.files.may_revert else self._pause.at
         if self.record.phase is Phase.REVERTED:
             return math.inf if all(each.had_second_try for each in self.files.list_held_by("unit")) else self._second_try_at
         return -math.inf if self._judge.has_loaded(self.record.replaced_at) else self.record.act_at
@@ -240,6 +233,8 @@ class Group:
 
     def _on_undone(self, names: Collection[str], since: float) -> Work[None]:
         yield from self._observe()
-        if self.unit.started_at > since:  # The unit may have started with the files that are gone again.
+        if started := self._judge.list_started_since(since):  # They may have read the files that are gone again.
             self._on_replaced(names)
             self.record.act_at = self._now()
+            if self.record.watch:
+                self.record.watch.units |= started

@@ -71,7 +71,7 @@ def run_service(plan: Plan, config: ClientConfig) -> NoReturn:
     state = read_state(plan.state_file)
     state.enter_boot(Path("/proc/sys/kernel/random/boot_id").read_text().strip())
     old_files.remove_leftovers(plan, list_copies(state))
-    service, metrics = DeliveryService(plan, state, host), MetricsWriter(plan, config.certificate, host.log)
+    service, metrics = DeliveryService(plan, state, host), MetricsWriter(plan, config.certificate, host)
     positions = service.list_delivered_positions()
     for application in service.contacts:
         names = sorted(each.name for each in service.configs if each.application == application)

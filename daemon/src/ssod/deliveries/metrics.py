@@ -5,10 +5,11 @@ import os
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Protocol, get_args
+from typing import get_args
 
 from ssod.deliveries.certificate import read_expiry
 from ssod.deliveries.errors import SandboxOutdated
+from ssod.deliveries.jobs import Environment
 from ssod.deliveries.plan import Plan
 from ssod.deliveries.service import DeliveryService
 from ssod.deliveries.status import DeliveryState, HostView, judge_delivery
@@ -16,10 +17,6 @@ from ssod.deliveries.status import DeliveryState, HostView, judge_delivery
 # The file is written at least this often (seconds).
 REFRESH_SECONDS = 30.0
 _ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
-
-
-class Log(Protocol):
-    def __call__(self, message: str, *, is_problem: bool = False) -> None: ...
 
 
 def _gauge(name: str, description: str, samples: Mapping[str, float]) -> Iterator[str]:
@@ -45,10 +42,10 @@ def format_metrics(states: Mapping[str, DeliveryState], contact: float, expiry: 
 class MetricsWriter:
     """It writes nothing while the directory is missing."""
 
-    def __init__(self, plan: Plan, certificate: str, log: Log) -> None:
+    def __init__(self, plan: Plan, certificate: str, environment: Environment) -> None:
         self._plan = plan
         self._certificate = certificate
-        self._log = log
+        self._log = environment.log
         self._path = Path(plan.metrics_file)
         self._had_directory = self._path.parent.is_dir()
         self._written: object = None

@@ -32,16 +32,13 @@ class OfferMaker:
         """Raises DeliveryError."""
         self._deliveries = {each.name: each for each in deliveries}
         self._templates = {name: each.parse_template() for name, each in self._deliveries.items()}
-        self._configs = {name: each.configs for name, each in self._templates.items()}
+        self.configs_of = {name: each.configs for name, each in self._templates.items()}
         self._credentials = {name for name, each in self._deliveries.items() if each.credential}
         self._users: dict[ConfigName, list[str]] = {}
-        for name, configs in self._configs.items():
+        for name, configs in self.configs_of.items():
             for config in configs:
                 self._users.setdefault(config, []).append(name)
         self.configs = self._users.keys()
-
-    def configs_of(self, name: str) -> list[ConfigName]:
-        return self._configs[name]
 
     def make_offers(self, readings: Readings, changed: Collection[ConfigName]) -> dict[str, Offer | str]:
         """For the deliveries that a change concerns. Leaves out those for which no server has answered yet."""
@@ -51,7 +48,7 @@ class OfferMaker:
         return offers | self._refuse_large_credentials(offers)
 
     def _make_offer(self, name: str, readings: Readings) -> Offer | str | None:
-        own = {config: readings.get(config) for config in self._configs[name]}
+        own = {config: readings.get(config) for config in self.configs_of[name]}
         if refusal := next((each for each in own.values() if isinstance(each, str)), None):
             return refusal
         configs = {config: each for config, each in own.items() if isinstance(each, Config)}

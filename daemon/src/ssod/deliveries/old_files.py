@@ -20,14 +20,10 @@ from ssod.system.disk import sync_name
 _HEADER = struct.Struct("<IIH?")
 
 
-def _directory(parent: str) -> Path:
-    return Path(parent, "old")
-
-
 def keep_copy(plan: Plan, dest: str, file: PresentFile) -> str:
     """Returns its path. Raises DeliveryError."""
     uid, gid, mode = file.permissions
-    directory, path = _directory(plan.runtime_directory if is_in_memory(dest) else plan.state_directory), ""
+    directory, path = Path(plan.runtime_directory if is_in_memory(dest) else plan.state_directory, "old"), ""
     try:
         if not directory.exists():
             directory.mkdir(0o700, exist_ok=True)
@@ -66,7 +62,7 @@ def remove_copy(path: str) -> None:
 def remove_leftovers(plan: Plan, needed: Collection[str]) -> None:
     """Remove what a killed service has left. No job may run."""
     for parent in (plan.state_directory, plan.runtime_directory):
-        for path in map(str, _directory(parent).glob("*")):
+        for path in map(str, Path(parent).glob("old/*")):
             if path not in needed:
                 remove_copy(path)
     for directory in Path(plan.runtime_directory).glob("validate-*"):

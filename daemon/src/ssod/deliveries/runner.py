@@ -91,7 +91,7 @@ class JobRunner:
         name = ""
         try:
             for name, offer in job.offers.items():
-                self._writers[name].stage(offer.content)
+                self._writers[name].stage(self._writers[name].encode(offer.content))
             for step in (FileWriter.commit, FileWriter.sync):
                 for name in job.offers:
                     step(self._writers[name])

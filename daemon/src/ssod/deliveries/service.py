@@ -14,6 +14,7 @@ from ssod.deliveries.jobs import Environment, Job, Prepare, Replace, Restore, Wo
 from ssod.deliveries.offers import Offer, OfferMaker
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.state import DeliveryRecord, State
+from ssod.deliveries.verdict import Verdict
 
 # At most this many jobs run at once. One that has run for longer than the time may hang, and no longer counts (seconds).
 MAX_JOBS, SLOW_JOB_SECONDS = 8, 0.5
@@ -153,7 +154,7 @@ class DeliveryService:
 
     def _save(self) -> None:
         self.state.is_busy = any(each.is_busy for each in self.groups)
-        self.state.can_revert = any(each.can_revert for each in self.groups)
+        self.state.can_revert = any(each.files.old_set and each.record.verdict is not Verdict.STOPPED for each in self.groups)
         encoded, self.saved_at, self._needs_save = msgspec.json.encode(self.state), self._host.now(), False
         try:
             if encoded != self._saved:

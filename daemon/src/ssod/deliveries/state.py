@@ -17,7 +17,7 @@ from ssod.deliveries.plan import Verb
 from ssod.deliveries.state_upgrade import upgrade_state
 from ssod.deliveries.transitions import Phase
 from ssod.deliveries.verdict import Verdict, Watch
-from ssod.system.disk import sync_name
+from ssod.system.disk import sync_name, sync_path
 
 # `struct flock` of fcntl(2): type, whence, start, length and process.
 _FLOCK = struct.Struct("hhqqi4x")
@@ -110,10 +110,8 @@ def read_state(path: Path) -> State:
 def write_state(path: Path, encoded: bytes) -> None:
     """Raises OSError."""
     staged = path.with_suffix(".new")
-    with staged.open("wb") as stream:
-        stream.write(encoded)
-        stream.flush()
-        os.fsync(stream.fileno())
+    staged.write_bytes(encoded)
+    sync_path(staged)
     staged.replace(path)
     sync_name(path)
 
@@ -132,8 +130,7 @@ def lock_state(path: Path) -> bool:
 def find_lock_holder(path: Path) -> int | None:
     """The process id of the service, if one runs. Raises OSError."""
     with suppress(FileNotFoundError), path.open("r+b") as stream:
-        kind, *_unused, process = _FLOCK.unpack(
-            fcntl.fcntl(stream, fcntl.F_GETLK, _FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0))
-        )
+        request = _FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)
+        kind, *_unused, process = _FLOCK.unpack(fcntl.fcntl(stream, fcntl.F_GETLK, request))
         return None if kind == fcntl.F_UNLCK else int(process)
     return None

@@ -103,6 +103,9 @@ class Judge(NamedTuple):
         watched = {each.name: each for each in self.unit.with_tied_units() if each.name in watch.units}.values()
         return [each.name for each in watched if each.condition not in ("running", "idle") or self._judge(each).verdict in bad]
 
+    def list_started_since(self, time: float) -> frozenset[str]:
+        return frozenset(each.name for each in (self.unit, *self.unit.parts) if each.started_at > time)
+
     def remember_unit(self) -> Watch:
         working = [each for each in self.unit.with_tied_units() if each.is_up and not each.is_crashing(self.now, self.settle)]
         names, disabled = {self.unit.name, *(each.name for each in working)}, {each.name for each in working if each.is_disabled}
@@ -124,6 +127,10 @@ class Judge(NamedTuple):
             return None
         watch.dependents_started_for = started_at
         return Act(None, starts=frozenset(each.name for each in lost))
+
+    @property
+    def has_ended(self) -> bool:
+        return self.unit.condition == "ended"
 
     @property
     def is_serving(self) -> bool:

@@ -53,14 +53,11 @@ class FileWriter:
             self._validate(content)
             self._has_validated = True
         if present is not None and not is_changed and present.permissions != permissions:
-            self.write(content)
+            self.restore(self.encode(content))
         return present, is_changed
 
-    def stage(self, content: bytes) -> None:
+    def stage(self, file: PresentFile) -> None:
         """Call `commit` or `discard` afterwards."""
-        self._stage_stored(self.encode(content))
-
-    def _stage_stored(self, file: PresentFile) -> None:
         with self._destination() as destination:
             present = destination.read()
             # Whoever may write to the directory could plant a file whose ACL lets him read.
@@ -81,16 +78,8 @@ class FileWriter:
         with suppress(DeliveryError, OSError), open_destination(self._delivery.dest) as destination:
             destination.discard()
 
-    def write(self, content: bytes) -> None:
-        try:
-            self.stage(content)
-            self.commit()
-        finally:
-            self.discard()
-        self.sync()
-
     def restore(self, stored: PresentFile | None) -> None:
-        """`stored` is from `prepare`. None removes the file, except a credential: its unit could not start without one."""
+        """Put a file in place. None removes the file, except a credential: its unit could not start without one."""
         if not os.path.isdir(self._directory):
             return
         try:
@@ -106,7 +95,7 @@ class FileWriter:
 
     def _put_back(self, stored: PresentFile) -> None:
         try:
-            self._stage_stored(stored)
+            self.stage(stored)
         except DiskFull:
             # The unit is down until its old content is back. After a kill, the state file makes the service repeat this.
             with self._destination() as destination:
