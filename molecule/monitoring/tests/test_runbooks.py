@@ -260,6 +260,7 @@ def test_disk_full(env: Environment, master: str, standby: str, runbook: OpenRun
     with runbook("disk-full") as book:
         book.run(master)
         free_disk(env, master)
+        wait_for(lambda: not env.server(master)["unfit"], f"{master} notices the free space")  # it reuses a check for a moment
         book.run(master)
 
 
