@@ -22,7 +22,7 @@ class Phase(Enum):
 
 
 class Files(Enum):
-    """The inputs besides the verdict."""
+    """The inputs besides the verdict. The first is an event. Each pass gives one of the other two, before the verdict."""
 
     REPLACED = auto()  # A new value has replaced a file.
     HELD_BACK = auto()  # The unit or `check` has refused a newest file.
@@ -33,14 +33,14 @@ class Effect(Enum):
     NONE = auto()
     REMEMBER_UNIT = auto()  # Note what works now, because only that is repaired later.
     FORGET_OLD = auto()  # Delete the old set.
-    FINISH = auto()  # Delete the old set, and stop watching the unit.
-    ACT = auto()  # Reload or restart the unit. Fails while it cannot take that yet.
-    USE_NEWEST = auto()  # Put the held files in place. Fails if there are none, or if `check` refuses them.
+    FINISH = auto()  # Delete the old set, and close the change.
+    ACT = auto()  # Reload or restart the unit. Fails while it stops, or is too young for a reload.
+    USE_NEWEST = auto()  # Put the held files in place. Fails if there are none, or if `check` refuses them (rule 2).
     USE_OLD = auto()  # Put the old set in place. Fails if there is none, or if `check` refuses only the old set.
 
 
 class Step(NamedTuple):
-    """With `when_due`, the step waits for the time of its phase: the spread, the second try, or the pause."""
+    """With `when_due`, the step waits for a part of the spread, the pause, or the only second try."""
 
     effect: Effect
     phase: Phase
