@@ -267,6 +267,22 @@ class Story:
         if not is_right:
             self.store_password(old)
 
+    def person_disables_the_broken_unit(self) -> None:
+        """The new value comes before the person, or after."""
+        world, is_person_first = self.world, self.random.random() < 0.5
+        world.is_broken = True
+        world.crash() if is_person_first else self.store_right_password()
+        self.wait(200)
+        world.stop_unit(disable=True)
+        actions = len(world.actions)
+        if is_person_first:
+            self.store_right_password()
+        self.wait(1000)
+        assert world.actions[actions:] == [], "the service has started a unit that a person holds"
+        world.is_broken = world.is_disabled = False
+        world.start_unit()
+        self.wait(RECOVERY_SECONDS)
+
     def full_disk(self) -> None:
         world, before = self.world, dict(self.world.files)
         world.is_disk_full = True
@@ -296,6 +312,7 @@ class Story:
             *(self.wrong_password, self.wrong_password, self.refused_value, self.one_crash_with_the_right_password),
             *(self.certificate_before_its_key, self.unit_breaks_with_the_change, self.unit_has_failed_before, self.full_disk),
             *(self.person_stops_the_unit, self.power_cut_without_a_server, self.good_and_wrong_value_together),
+            *(self.person_disables_the_broken_unit, self.target_changes_first),
         ]
         for _ in range(EPISODES):
             episode, self.has_kills = self.random.choice(episodes), self.random.random() < 0.5
