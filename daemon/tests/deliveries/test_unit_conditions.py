@@ -79,6 +79,8 @@ RESTARTING = "ActiveState=activating SubState=auto-restart StateChangeTimestampM
         ("ActiveState=active NRestarts=1", Run(1, "exit-code", 7), "working", "working"),
         (f"{RESTARTING}99000000", Run(1, "exit-code", 98), "starting", "broken"),
         (f"{RESTARTING}99000000 NRestarts=1", Run(1, "exit-code", 98), "broken", "broken"),
+        (f"{RESTARTING}99000000 NRestarts=1 Job=7", Run(1, "exit-code", 98), "starting", "starting"),
+        ("ActiveState=activating SubState=auto-restart-queued NRestarts=1", Run(1, "exit-code", 98), "starting", "starting"),
         (f"{RESTARTING}60000000", Run(1, "exit-code", 59), "broken", "broken"),
         (f"{RESTARTING}99000000", Run(1, "success", 98), "broken", "broken"),
         (f"{RESTARTING}99000000", Run(90, "success", 9), "working", "stopped"),

@@ -114,6 +114,7 @@ class FileSets:
         """Install the files that have new values. The held files stay old, so that a wrong password blocks no certificate."""
         if is_retry:
             self.dirty |= self._list(lambda each: each.problem)
+        self._checked_at = -math.inf  # The target may have changed just before the value.
         self._release(self._linked_with(name for name in self.dirty if self._has_new_offer(name)))
         names, held, self.dirty = self._linked_with(self.dirty), self._linked_with(self.held), set()
         for name in names & held & self.offers.keys():

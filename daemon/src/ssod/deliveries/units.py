@@ -123,7 +123,7 @@ def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
 
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
     state, is_oneshot = properties.get("ActiveState"), properties.get("Type") == "oneshot"
-    if properties.get("SubState", "").startswith("auto-restart"):
+    if properties.get("SubState") == "auto-restart" and not properties.get("Job"):  # With a job, NRestarts has this crash already.
         return "restarting"
     if state == "deactivating":
         return "stopping"
