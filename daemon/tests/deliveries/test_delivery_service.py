@@ -126,6 +126,69 @@ def test_dependent_that_a_person_has_stopped_stays_stopped_after_a_revert() -> N
     assert (world.works, world.status()["password"], world.has_dependent) == (True, "reverted", False)
 
 
+@pytest.mark.parametrize(("failures", "state", "down"), [(1, "current", []), (99, "unit-failed", ["bound"])])
+def test_dependent_that_fails_at_the_restart_is_started_once_more_and_then_reported(
+    failures: int, state: str, down: list[str]
+) -> None:
+    world = World(Settings())
+    world.dependent_failures = failures
+    change_password(world, "second")
+    world.advance(600)
+    assert (len(world.actions), world.copies, world.status()["password"], world.read_status()[0].units_down) == (1, {}, state, down)
+    assert world.dependent_failures == max(0, failures - 2)
+    world.has_dependent = True
+    world.advance(20)
+    assert world.status()["password"] == "current"
+
+
+def test_unit_that_a_person_has_just_repaired_keeps_its_old_set() -> None:
+    world = World(Settings(restart_seconds=None))
+    world.crash()
+    change_password(world, "second")
+    world.is_broken = True
+    world.advance(60)
+    world.is_broken = False
+    world.start_unit()
+    world.advance(1)
+    change_password(world, "wrong", is_right=False)
+    world.advance(30)
+    assert (world.works, world.status()["password"]) == (True, "reverted")
+
+
+def test_unit_whose_reload_fails_counts_as_down() -> None:
+    world = World(Settings("reload", revert=False))
+    world.store(certificate="keyless")
+    world.advance(30)
+    assert (world.status()["certificate"], world.read_status()[0].units_down) == ("unit-failed", ["app.service"])
+
+
+def test_edit_of_a_held_file_is_noticed_only_once() -> None:
+    world = World(Settings())
+    change_password(world, "wrong", is_right=False)
+    world.advance(200)
+    world.write("password", "edited")
+    world.advance(3600)  # a busy loop fails here
+    assert world.status()["password"] == "reverted"
+
+
+def test_check_that_fails_with_both_sets_logs_in_once_a_round_at_first() -> None:
+    world = World(Settings(check="login", runs_on=True))
+    world.change_target({"right"})
+    change_password(world, "typo", is_right=False)
+    world.advance(160)
+    assert (world.failed_checks, world.actions) == (6, [])
+
+
+def test_value_that_check_has_refused_five_times_is_not_tried_for_a_unit_that_fails_by_itself() -> None:
+    world = World(Settings(check="login"))
+    change_password(world, "wrong", is_right=False)
+    world.advance(600)
+    world.is_broken = True
+    world.crash()
+    world.advance(600)
+    assert world.failed_checks == 5
+
+
 def test_without_revert_the_newest_files_stay() -> None:
     world = World(Settings(revert=False))
     change_password(world, "wrong", is_right=False)

@@ -17,7 +17,7 @@ from ssod.deliveries.service import DeliveryService, JobResult, ServiceEvent, li
 from ssod.deliveries.state import State
 from ssod.deliveries.status import DeliveryStatus, HostView, ServerView, build_status
 from ssod.deliveries.template import ConfigName
-from ssod.deliveries.units import Run, UnitView
+from ssod.deliveries.units import Condition, Run, UnitView
 
 UNIT = "app.service"
 
@@ -37,6 +37,7 @@ class World(Machine):
         self.saved, self.lines, self.copies = msgspec.json.encode(State()), list[str](), dict[str, str]()
         self.actions: list[tuple[float, str]] = []  # The time of each reload or restart, and the password that the unit got.
         self.validations, self._due = 0, 0.0
+        self._dependent_end: Condition = "stopped"
         self.service: DeliveryService | None = None
         self.start_service()
         self.advance(1)
@@ -180,15 +181,19 @@ class World(Machine):
             unit = unit._replace(condition="idle")
         if settings.remains_active and self.condition == "failed":
             unit = unit._replace(condition="running", has_no_process=True)
-        dependents = (UnitView("bound", "running" if self.has_dependent else "stopped"),)
+        dependents = (UnitView("bound", "running" if self.has_dependent else self._dependent_end),)
         if not settings.is_part:
             return unit._replace(dependents=dependents)
         target = UnitView(UNIT, "stopped" if self.condition == "stopped" else "running", 0, self.target_started_at)
         return target._replace(parts=(unit._replace(name="part"),), dependents=dependents)
 
+    def _start_dependent(self) -> None:
+        self.has_dependent, self._dependent_end = not self.dependent_failures, "failed" if self.dependent_failures else "stopped"
+        self.dependent_failures = max(0, self.dependent_failures - 1)
+
     def _act(self, job: jobs.Act) -> str:
         if "bound" in job.starts:
-            self.has_dependent = True
+            self._start_dependent()
             return ""
         assert self.condition != "stopped", "the service has started a unit that a person has stopped"
         assert self.files["user"] == self.files["password"], "the unit gets half of a change"
@@ -198,6 +203,8 @@ class World(Machine):
         self.actions.append((self.time, self.files["password"]))
         if job.verb == "restart" or job.starts:
             self.start_unit()
+            if self.has_dependent:
+                self._start_dependent()
         elif self.is_starting:
             return ""  # systemd drops the reload
         elif self.condition != "running" or not has_pair(self.files):

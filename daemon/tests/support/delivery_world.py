@@ -50,6 +50,7 @@ class Machine:
         self.loaded, self.restarts, self.started_at, self.changed_at = dict[str, str](), 0, 0.0, 0.0
         self.last_run = (0.0, "", 0.0)  # Its length, its result, and its start.
         self.target_started_at, self.has_dependent = 0.0, True
+        self.dependent_failures = 0  # The dependent fails at this many starts.
         self.start_unit()
 
     def later(self, seconds: float, work: Callable[[], None]) -> None:

@@ -44,13 +44,18 @@ UNITS = {
     "kind-late.service": service("late", "[ -e /run/kinds/followed ] || exit 1"),
     "kind-heals.service": service("heals", "true", "Restart=on-failure\nExecStartPre=sh -c '! rm /run/kinds/busy'"),
     "kind-disabled.service": service("disabled", "true", "[Install]\nWantedBy=multi-user.target"),
+    # The job of the first fails with a wrong value. The last fails if it starts at once after the one before.
+    "kind-stack.service": "[Unit]\nRequires=kind-migrate.service\nAfter=kind-migrate.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n",
+    "kind-migrate.service": "[Service]\nType=oneshot\nExecStart=sh -c '! grep -q wrong /etc/kinds/stack'\n",
+    "kind-slow.service": "[Service]\nExecStart=sh -c 'sleep 1; touch /run/kinds/ready; exec sleep infinity'\nExecStopPost=rm -f /run/kinds/ready\n",
+    "kind-hasty.service": "[Unit]\nRequires=kind-slow.service\nAfter=kind-slow.service\n[Service]\nExecStart=sh -c 'ls /run/kinds/ready && sleep infinity'\n",
     r"kind-escaped\x2dname.service": service("escaped"),
     "kind-job.service": "[Service]\nType=oneshot\nExecStart=sleep infinity\n",
     "kind-recycles.service": "[Service]\nExecStart=sleep infinity\nRuntimeMaxSec=16\nRestart=always\n",
 }
 # Each file, and the unit that its delivery names.
 RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main", "escaped": r"kind-escaped\x2dname"}
-RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv", "late", "heals", "disabled")}
+RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv", "late", "heals", "disabled", "stack", "slow")}
 READERS = ("escaped", "late", "heals", "helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 
@@ -79,6 +84,7 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
         HOST,
         f"""cd /etc/kinds; echo first | tee {" ".join(RESTARTS)} checked recycles; chmod 600 *
         ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}
+        until [ -e /run/kinds/ready ]; do sleep 0.1; done; systemctl restart kind-hasty
         systemctl enable kind-disabled; systemctl start kind-{{awaited,flooded}}.socket
         for name in awaited flooded; do python3 -c "import socket; socket.socket(socket.AF_UNIX).connect('/run/kinds/$name.sock')"; done""",
     )
@@ -98,10 +104,11 @@ def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environmen
     job = clients.invocation(HOST, "kind-job")
     env.ssh(HOST, "touch /run/kinds/busy; systemctl kill --signal KILL kind-disabled; systemctl disable --now kind-disabled")
     store(env, "wrong")
-    expected = dict.fromkeys(RESTARTS, "reverted") | dict.fromkeys(("job", "recycles", "heals"), "current")
+    expected = dict.fromkeys(RESTARTS, "reverted") | dict.fromkeys(("job", "recycles", "heals", "slow"), "current")
     expected |= {"hangs": "pending", "checked": "failed", "disabled": "unit-failed"}
     wait_for(lambda: read_states(clients) == expected, f"the states are {expected}")
-    running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket,quiet,main} 'kind-bound\x2dunit' | sort -u"
+    running = r"systemctl is-active kind-{part,base,quits,limited,socket,awaited,flooded,flooded.socket,quiet,main,stack,hasty}"
+    running += r" 'kind-bound\x2dunit' | sort -u"
     wait_for(lambda: env.ssh(HOST, running) == "active\n", "the units run with their old files")
     env.ssh(HOST, "touch /run/kinds/followed")
     assert "could not come back after the removal" in env.run_failing_playbook("site", "--limit", HOST).text  # it lacks the pending one

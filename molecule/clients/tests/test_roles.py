@@ -96,7 +96,7 @@ def test_entry_that_fails_is_taken_back_and_no_template_is_logged(env: Environme
 
 def test_task_fails_if_its_unit_goes_down_and_takes_a_new_credential_away_again(env: Environment, clients: Billing, project: Path) -> None:
     unit = r"picky@head\x2doffice.service"
-    text = b"[Service]\nExecStart=sh -c '! grep -qs . %d/user && exec sleep infinity'\n"
+    text = b"[Service]\nExecStart=sh -c 'test -z \"$$CREDENTIALS_DIRECTORY\" && exec sleep infinity'\n"
     env.ssh(HOST, f"cat >/etc/systemd/system/picky@.service; systemctl start '{unit}'", stdin=text)
     task = {"holdfast.sso.delivery": {"credential": "user", "value": "billing/db/user", "unit": unit, "restart": unit, "spread": "0s"}}
     assert "the host has its earlier ones again" in env.run_failing_playbook(write_play(project / "picky.yml", task)).text

@@ -82,6 +82,7 @@ class FileSets:
         touched = {name for name in self.offers if stamps[name] != self.stamps[name]}
         self._release(self._linked_with(name for name in touched if not stamps[name]))  # Nothing has the old content any more.
         self.dirty |= touched
+        self.stamps |= {name: stamps[name] for name in touched}
 
     def _release(self, names: Names) -> None:
         """Treat these files as new. The other held files may have been good all along, so they get their tries again."""
@@ -97,6 +98,8 @@ class FileSets:
         self.dirty, self.retry, self.undo_retry = set(self.offers), NO_FAILURES, NO_FAILURES
         for record in self.records.values():
             record.is_repaired = False
+            if record.held:
+                record.held.refusals = min(record.held.refusals, MAX_REFUSALS - 1)
 
     def forget_old(self) -> None:
         for record in self.records.values():
@@ -125,10 +128,8 @@ class FileSets:
         if own and not (refused and (yield from self._install(own | refused))):
             yield from self._install_one_by_one(own, must_pass=False)
         if is_retry and held and self._checks:
-            if (yield from self.check()):  # The old files fail, so the target may have changed. The unit need not show that.
-                yield from self.use_newest(held, must_pass=True)
-            elif any(each.refusals < MAX_REFUSALS for each in self.list_held_by("check")):
-                yield from self.use_newest(refused, must_pass=True)
+            # If the old files fail, the target may have changed. The unit need not show that.
+            yield from self.use_newest(held if (yield from self.check()) else refused, must_pass=True)
         if is_retry:
             self.retry = self.retry.after_failure(self._now())
 
@@ -137,6 +138,9 @@ class FileSets:
         return isinstance(offer, Offer) and offer.id != (record.newest.offer if record.newest else record.offer)
 
     def use_newest(self, held: Names, *, must_pass: bool) -> Work[bool]:
+        has_no_tries = sum(each.refusals >= MAX_REFUSALS for each in self.list_held_by("check")) >= len(held & self.held)
+        if not held or (has_no_tries and not (yield from self.check())):
+            return False
         is_installed = yield from self._install(self._linked_with(held), must_pass=must_pass)
         return is_installed or (yield from self._install_one_by_one(held, must_pass=must_pass))
 

@@ -7,7 +7,7 @@ import math
 import shlex
 from collections.abc import Collection, Mapping, Sequence
 
-from ssod.deliveries.file_sets import NO_FAILURES, FileSets
+from ssod.deliveries.file_sets import MAX_REFUSALS, NO_FAILURES, FileSets
 from ssod.deliveries.jobs import Environment, Observe, Observed, Work
 from ssod.deliveries.plan import Delivery
 from ssod.deliveries.state import State, UnitRecord
@@ -36,7 +36,7 @@ class Group:
         if self.unit.name:
             self.record = state.units.setdefault(self.unit.name, self.record)
             self.record.settle = max(each.settle for each in self._actions.values())
-        if self.record.watch is None or not self.files.may_revert:  # The settings of a delivery have changed.
+        if self.record.phase is Phase.IDLE or not self.files.may_revert:  # The settings of a delivery have changed.
             self.files.forget_old()
         self.is_retry_requested = self._is_installing = False
         self._poll_at, self._burst_ends_at, self._pause = -math.inf, self.record.act_at, NO_FAILURES
@@ -134,12 +134,14 @@ class Group:
             self.record.phase = step.phase
 
     def _follow_verdict(self) -> Work[None]:
+        if self.record.phase is Phase.DOWN and self._judge.is_repaired_by_person:
+            self.record.watch = None
         record, finding = self.record, self._judge.give_verdict()
         if record.watch and finding.verdict is Verdict.BROKEN and record.verdict is not Verdict.BROKEN:
             self._log(f"{finding.reason}. Next: journalctl -u {shlex.quote(self.unit.name)}", is_problem=True)
         record.verdict = finding.verdict
-        if record.watch and (start := self._judge.update_watch(record.watch)):
-            self._log(f"{self.unit.name} runs again, so these units are started too: {', '.join(sorted(start.starts))}")
+        if record.phase is not Phase.IDLE and record.watch and (start := self._judge.update_watch(record.watch)):
+            self._log(f"{self.unit.name} runs, so these units are started too: {', '.join(sorted(start.starts))}")
             yield start
             return
         if record.watch and finding.verdict is Verdict.WORKING:
@@ -156,7 +158,7 @@ class Group:
             self.record.watch = self._judge.remember_unit()
         if effect in (Effect.FORGET_OLD, Effect.FINISH):
             self.files.forget_old()
-        if effect is Effect.FINISH:
+        if effect is Effect.FINISH and not self._judge.list_units_down():
             self.record.watch = None
 
     def _apply(self, effect: Effect, reason: str) -> Work[bool]:
@@ -201,7 +203,9 @@ class Group:
     def _use_old(self, reason: str) -> Work[bool]:
         record, names = self.record, self.files.old_set
         self._pause = self._pause.after_failure(self._now())
-        if not (yield from self.files.may_use_old()):
+        # Each switch costs failed logins. So while `check` only blocks a restart, the first rounds just repeat it.
+        is_blocked = record.verb == "restart" and self._judge.is_serving and self.files.check_failures
+        if (is_blocked and self._pause.failures <= MAX_REFUSALS) or not (yield from self.files.may_use_old()):
             return False
         self._choose_verb(names)
         self._plan_second_try(names)

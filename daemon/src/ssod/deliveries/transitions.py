@@ -33,7 +33,7 @@ class Effect(Enum):
     NONE = auto()
     REMEMBER_UNIT = auto()  # Note what works now, because only that is repaired later.
     FORGET_OLD = auto()  # Delete the old set.
-    FINISH = auto()  # Delete the old set, and close the change.
+    FINISH = auto()  # Delete the old set, and close the change once no dependent is down.
     ACT = auto()  # Reload or restart the unit. Fails while it stops, or is too young for a reload.
     USE_NEWEST = auto()  # Put the held files in place. Fails if there are none, or if `check` refuses them (rule 2).
     USE_OLD = auto()  # Put the old set in place. Fails if there is none, or if `check` refuses only the old set.
@@ -48,6 +48,7 @@ class Step(NamedTuple):
 
 
 TABLE: dict[tuple[Phase, Verdict | Files], tuple[Step, ...]] = {
+    (Phase.IDLE, Verdict.WORKING): (Step(Effect.FINISH, Phase.IDLE),),
     (Phase.IDLE, Verdict.BROKEN): (Step(Effect.NONE, Phase.DOWN),),
     (Phase.IDLE, Verdict.STOPPED): (Step(Effect.NONE, Phase.DOWN),),
     (Phase.IDLE, Files.REPLACED): (Step(Effect.REMEMBER_UNIT, Phase.WAITING),),

@@ -26,7 +26,9 @@ Properties = Mapping[str, Mapping[str, str]]
 
 
 def _read_entries(unit: str, *matches: str) -> list[dict[str, str]]:
-    entries = systemd.read_journal("--lines=3", "--output-fields=JOB_TYPE,MESSAGE_ID,UNIT_RESULT", f"UNIT={unit}", *matches)
+    entries = systemd.read_journal(
+        "--lines=3", "--output-fields=JOB_TYPE,JOB_RESULT,MESSAGE_ID,UNIT_RESULT", f"UNIT={unit}", *matches
+    )
     return sorted(entries, key=lambda entry: int(entry["__MONOTONIC_TIMESTAMP"]))
 
 
@@ -44,13 +46,17 @@ class _Journal(NamedTuple):
 
     def read_last_job(self) -> str:
         entries = _read_entries(self.unit, *(f"JOB_TYPE={each}" for each in ("start", "stop", "restart", "reload")))
-        return entries[-1]["JOB_TYPE"] if entries else ""
+        last = entries[-1] if entries else {}
+        return "dependency" if last.get("JOB_RESULT") == "dependency" else last.get("JOB_TYPE", "")
 
     def read_last_run(self) -> Run:
-        for start, end in reversed(list(itertools.pairwise(_read_ends(self)))):
+        read = _read_ends.__wrapped__ if self.changed_at == "0" else _read_ends  # systemd forgets the times of an unloaded unit
+        for start, end in reversed(list(itertools.pairwise(read(self)))):
             if end["MESSAGE_ID"] in (_ENDED, _FAILED):
                 began, ended = (int(each["__MONOTONIC_TIMESTAMP"]) / 1e6 for each in (start, end))
-                return Run(ended - began, end.get("UNIT_RESULT", "success"), began) if start["MESSAGE_ID"] == _STARTED else Run()
+                if start["MESSAGE_ID"] == _STARTED:
+                    return Run(ended - began, end.get("UNIT_RESULT", "success"), began)
+                return Run() if start["MESSAGE_ID"] == _STOPPING else Run(result=end.get("UNIT_RESULT", ""))
         return Run()
 
 

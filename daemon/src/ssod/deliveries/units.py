@@ -66,7 +66,7 @@ class UnitView(NamedTuple):
 
 class Journal(Protocol):
     def read_last_job(self) -> str:
-        """Return the type of the unit's last job, such as `start`, or "" if the journal has none."""
+        """Return the type of the unit's last job, such as `start`, or "". It is `dependency` if one has made the job fail."""
 
     def read_last_run(self) -> Run:
         """Return the last run that has ended. It is empty if a stop or a restart has ended it."""
@@ -122,10 +122,10 @@ def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
 
 
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
-    state, is_oneshot = properties.get("ActiveState"), properties.get("Type") == "oneshot"
+    state = properties.get("ActiveState")
     if properties.get("SubState") == "auto-restart" and not properties.get("Job"):  # With a job, NRestarts has this crash already.
         return "restarting"
-    if state == "deactivating":
+    if state == "deactivating" or (state == "active" and properties.get("Job")):  # That may be a person's stop.
         return "stopping"
     if state == "activating" or properties.get("Job"):
         # A restart would kill a job halfway.
@@ -136,6 +136,15 @@ def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Conditi
         is_terminated &= properties.get("Result") in ("exit-code", "signal")
         last_job = _find_last_job(properties, journal)
         return "stopped" if last_job == "stop" or (is_terminated and not last_job) else "failed"
-    if state == "inactive" and not (_is_job(properties) or properties.get("TriggeredBy")):
-        return "ended" if not is_oneshot and _find_last_job(properties, journal) in ("start", "restart", "reload") else "stopped"
-    return "idle" if state == "inactive" else "running"
+    return _judge_inactive_unit(properties, journal) if state == "inactive" else "running"
+
+
+def _judge_inactive_unit(properties: Mapping[str, str], journal: Journal) -> Condition:
+    last_job = _find_last_job(properties, journal)
+    if last_job == "dependency":
+        return "failed"
+    if _is_job(properties) or properties.get("TriggeredBy"):
+        return "idle"
+    if properties.get("Type") == "oneshot" or last_job not in ("start", "restart", "reload"):
+        return "stopped"
+    return "ended" if journal.read_last_run().result in ("", "success") else "stopped"  # A person has run reset-failed.

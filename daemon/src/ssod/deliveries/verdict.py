@@ -1,6 +1,7 @@
 """Judges whether a unit works, and which units an action must reach. The table and its executor know nothing of systemd."""
 
 import math
+from collections.abc import Iterable
 from enum import Enum
 from typing import NamedTuple
 
@@ -37,7 +38,7 @@ class Watch(msgspec.Struct):
     acted_at: float = 0.0
     action_error: str = ""
     has_failed: bool = False  # Since the unit last worked. Then systemd may have stopped its dependents.
-    dependents_started_for: float | None = None  # The start of the unit after which they were last started.
+    dependents_started_at: float = 0.0
 
 
 class Judge(NamedTuple):
@@ -49,11 +50,19 @@ class Judge(NamedTuple):
     now: float
 
     def give_verdict(self) -> Finding:
-        """The unit is as bad as the worst of its parts. A part that did not work before the change does not count."""
+        """A dependent may fail for reasons of its own, so it only delays the verdict."""
+        finding = self._judge_with_parts()
+        is_dependent_starting = any(self._judge(each).verdict is Verdict.STARTING for each in self._watched(self.unit.dependents))
+        return Finding(Verdict.STARTING) if finding.verdict is Verdict.WORKING and is_dependent_starting else finding
+
+    def _watched(self, units: Iterable[UnitView]) -> list[UnitView]:
+        return [each for each in units if self.watch and each.name in self.watch.units]
+
+    def _judge_with_parts(self) -> Finding:
         own = self._judge(self.unit)
         if self.watch is None or own.verdict is Verdict.STOPPED:
             return own
-        findings = [own, *(self._judge(each) for each in self.unit.parts if each.name in self.watch.units)]
+        findings = [own, *map(self._judge, self._watched(self.unit.parts))]
         if self.watch.action_error and self.unit.is_up and self.unit.started_at < self.watch.acted_at:
             findings.append(Finding(Verdict.BROKEN, self.watch.action_error))
         return next((each for worst in (Verdict.BROKEN, Verdict.STARTING) for each in findings if each.verdict is worst), own)
@@ -76,20 +85,20 @@ class Judge(NamedTuple):
         if unit.condition == "ended" or (unit is self.unit and unit.has_no_process and watch and watch.had_process):
             was_daemon = run.result == "success" and (unit.restarts or run.seconds >= min(self.settle, STABLE_SECONDS))
             return ended if is_watched or was_daemon else Finding(Verdict.STOPPED)
-        if unit.condition == "stopped" or (unit.condition == "idle" and not is_watched):
+        if unit.condition == "stopped" or (unit.condition == "idle" and not is_watched and run.seconds < STABLE_SECONDS):
             return Finding(Verdict.STOPPED)
         acted_at = watch.acted_at if watch else -math.inf
-        must_settle = watch is not None or unit.restarts or run.result
+        has_quit_early = run.result == "success" and run.started_at > acted_at and run.seconds < self.settle
+        must_settle = watch is not None or unit.restarts or has_quit_early
         if unit.condition == "running" and not (must_settle and self.now < max(acted_at, unit.ready_at) + self.settle):
             return Finding(Verdict.WORKING)
-        # A socket or Restart=always starts such a program again, so only the journal shows its end.
-        if run.result == "success" and acted_at < run.started_at + run.seconds < max(acted_at, run.started_at) + self.settle:
+        if has_quit_early:  # A socket or Restart=always starts such a program again, so only the journal shows its end.
             return ended
         return Finding(Verdict.WORKING if unit.condition == "idle" and self.now >= acted_at + self.settle else Verdict.STARTING)
 
     def describe_failure(self) -> str:
-        """Return what is wrong with the unit or with any of its parts outside of a change, or ""."""
-        for each in (self.unit, *self.unit.parts):
+        """Return what is wrong with the unit, with any of its parts, or with a dependent that its last change has stopped."""
+        for each in (self.unit, *self.unit.parts, *self._watched(self.unit.dependents)):
             if each.condition == "restarting" or each.is_crashing(self.now, self.settle):
                 return f"{each.name} crashes, and systemd has started it again {each.restarts} times"
             if each.condition in ("failed", "ended") and (reason := self._judge_state(each).reason):
@@ -98,35 +107,46 @@ class Judge(NamedTuple):
 
     def list_units_down(self) -> list[str]:
         """Return the units that worked when the change began, and do not work now."""
-        watch = self.watch or Watch()
-        bad = {Verdict.BROKEN, Verdict.STARTING} if watch.has_failed else {Verdict.BROKEN}
-        watched = {each.name: each for each in self.unit.with_tied_units() if each.name in watch.units}.values()
-        return [each.name for each in watched if each.condition not in ("running", "idle") or self._judge(each).verdict in bad]
+        bad = {Verdict.BROKEN, Verdict.STARTING} if self.watch and self.watch.has_failed else {Verdict.BROKEN}
+        watched = self._watched(self.unit.with_tied_units())
+        down = {each.name for each in watched if each.condition not in ("running", "idle") or self._judge(each).verdict in bad}
+        return sorted(down | {self.unit.name} if self.watch and self.give_verdict().verdict is Verdict.BROKEN else down)
 
     def list_started_since(self, time: float) -> frozenset[str]:
         return frozenset(each.name for each in (self.unit, *self.unit.parts) if each.started_at > time)
 
     def remember_unit(self) -> Watch:
+        """A dependent that a change has left broken stays in the watch, so that the status names it."""
         working = [each for each in self.unit.with_tied_units() if each.is_up and not each.is_crashing(self.now, self.settle)]
+        working += (each for each in self._watched(self.unit.dependents) if self._judge(each).verdict is Verdict.BROKEN)
         names, disabled = {self.unit.name, *(each.name for each in working)}, {each.name for each in working if each.is_disabled}
-        had_process = self.unit.condition == "running" and not self.unit.has_no_process
-        return Watch(frozenset(names), frozenset(disabled), had_process, self.watch.acted_at if self.watch else 0.0)
+        had_process, last = self.unit.condition == "running" and not self.unit.has_no_process, self.watch or Watch()
+        return Watch(frozenset(names), frozenset(disabled), had_process, last.acted_at, "", False, last.dependents_started_at)
 
     def update_watch(self, watch: Watch) -> Act | None:
-        """Note a failure. systemd then stops the dependents for good, so return their start once the unit runs again."""
-        own = [self.unit, *(each for each in self.unit.parts if each.name in watch.units)]
+        """Note a failure, and return the start of the dependents that are down. systemd stops them with a failed unit, and a
+        restart may come too early for them. So they get a start when the unit runs again, and one when it has settled.
+        """
+        own = [self.unit, *self._watched(self.unit.parts)]
         for each in own:
             is_healing = each.restarts and each.started_at > watch.acted_at and self._judge(each).verdict is Verdict.STARTING
             watch.has_failed |= bool(each.is_down or is_healing or self._judge(each).verdict is Verdict.BROKEN)
-        lost = [each for each in self.unit.dependents if each.name in watch.units and not (each.is_up or self._is_locked(each))]
-        is_back = self.unit.condition == "running" and all(each.condition in ("running", "idle", "stopped") for each in own)
-        if is_back and not watch.has_failed:  # So a person has stopped them.
-            watch.units -= {each.name for each in lost if each.condition == "stopped" and each not in own}
-        started_at = max(each.started_at for each in own)
-        if not (watch.has_failed and lost and is_back) or watch.dependents_started_for == started_at:
+        if self.unit.condition != "running" or any(each.condition not in ("running", "idle", "stopped") for each in own):
             return None
-        watch.dependents_started_for = started_at
-        return Act(None, starts=frozenset(each.name for each in lost))
+        down = [each for each in self._watched(self.unit.dependents) if each.condition in ("stopped", "failed", "ended")]
+        if not watch.has_failed:  # So a person has stopped them.
+            watch.units -= {each.name for each in down if each.condition == "stopped" and each not in own}
+        lost = frozenset(each.name for each in self._watched(down) if not self._is_locked(each))
+        has_settled = self._judge_with_parts().verdict is Verdict.WORKING
+        due = max(watch.acted_at, *(each.started_at for each in own)) + (self.settle if has_settled else 0.0)
+        if not lost or not (has_settled or watch.has_failed) or watch.dependents_started_at >= due:
+            return None
+        watch.dependents_started_at = self.now
+        return Act(None, starts=lost)
+
+    @property
+    def is_repaired_by_person(self) -> bool:
+        return bool(self.watch and self.watch.has_failed) and self.unit.condition == "running" and not self.unit.restarts
 
     @property
     def has_ended(self) -> bool:
@@ -150,7 +170,7 @@ class Judge(NamedTuple):
         if self.has_loaded(replaced_at) or (unit.condition == "idle" and self._judge(unit).verdict is not Verdict.BROKEN):
             return Act(None, starts=starts)
         if verb == "reload" and self.is_serving:
-            reloaded = (each for each in (unit, *unit.parts) if each is unit or (each.is_up and each.name in watched))
+            reloaded = (unit, *(each for each in self._watched(unit.parts) if each.is_up))
             is_young = any(each.condition == "starting" or self.now < each.started_at + MIN_AGE_FOR_RELOAD for each in reloaded)
             return None if is_young else Act("reload", starts=starts)
         return Act("restart", watched, starts)
