@@ -55,7 +55,8 @@ UNITS = {
 }
 # Each file, and the unit that its delivery names.
 RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main", "escaped": r"kind-escaped\x2dname"}
-RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv", "late", "heals", "disabled", "stack", "slow")}
+RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv")}
+RESTARTS |= {each: f"kind-{each}" for each in ("late", "heals", "disabled", "stack", "slow")}
 READERS = ("escaped", "late", "heals", "helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 
