@@ -155,6 +155,17 @@ def test_unit_that_a_person_has_just_repaired_keeps_its_old_set() -> None:
     assert (world.works, world.status()["password"]) == (True, "reverted")
 
 
+def test_unit_that_has_failed_before_must_settle_after_each_start() -> None:
+    world = World(Settings(restart_seconds=None, crash_seconds=10))
+    world.crash()
+    for value in ("wrong", "typo"):
+        change_password(world, value, is_right=False)
+        world.advance(5)
+        assert world.status()["password"] == "pending"
+        world.advance(60)
+    assert (len(world.actions), world.status()["password"]) == (2, "unit-failed")
+
+
 def test_unit_whose_reload_fails_counts_as_down() -> None:
     world = World(Settings("reload", revert=False))
     world.store(certificate="keyless")

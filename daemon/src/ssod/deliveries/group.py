@@ -184,7 +184,8 @@ class Group:
         elif action.verb or action.starts:
             error = (yield action).removesuffix(".")
             self._log(error or f"the {action.verb or 'start of the parts'} of {self.unit.name} is done", is_problem=bool(error))
-        record.watch = record.watch or Watch(frozenset([self.unit.name]))
+        if record.watch is None or record.phase is Phase.STARTING_ONCE:
+            record.watch = Watch(frozenset([self.unit.name]))
         record.watch.acted_at, record.watch.action_error = self._now() if action.verb == "reload" else began, error
         record.verdict, record.act_at = Verdict.STARTING, began
         return True
