@@ -137,13 +137,15 @@ def test_mock_values_reach_only_a_host_that_is_no_client(env: Environment, proje
     write_play(project / "mock_on_client.yml", vars=variables, roles=["reports"])
     lookup = {"debug": {"msg": "{{ lookup('holdfast.sso.config', 'billing/db', field='user') }} value"}}
     write_play(project / "mock_lookup.yml", lookup, hosts=f"pg1,{HOST}", vars=variables)
+    write_play(project / "mock_delegate.yml", lookup | {"delegate_to": HOST}, hosts="pg1", vars=variables)
     checked = {"holdfast.sso.delivery": {"template": "roles/reports/templates/reports.j2", "dest": "/etc/reports/b.conf", "check": "false"}}
     write_play(project / "mock_check.yml", checked, hosts="pg1", vars=variables | {"role_name": "none"})
     monkeypatch.setenv("HOLDFAST_MOCK", "1")
     with env.using(inventories=[hosts]):
         assert "this host is a real client" in env.run_failing_playbook(project / "mock_on_client.yml").text
         printed = env.run_failing_playbook(project / "mock_lookup.yml").text
-        assert "this host is a real client" in printed and printed.count("mock value") == 1
+        assert f"{HOST} is a real client" in printed and printed.count("mock value") == 1
+        assert f"{HOST} is a real client" in env.run_failing_playbook(project / "mock_delegate.yml").text
         assert env.run_playbook(project / "mock.yml", "--check").changed
         assert env.ssh("pg1", "test -e /etc/ssoctl || echo absent") == "absent\n"
         assert "are not real" in env.run_playbook(project / "mock.yml").text
