@@ -6,8 +6,10 @@ from __future__ import annotations
 
 import shlex
 import signal
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Any
 
 import pytest
@@ -56,6 +58,17 @@ def rotation(env: Environment) -> Any:
 
 def passwords(env: Environment) -> set[str]:
     return {env.api(host, "GET", f"{CONFIG}?reveal=true")["properties"]["password"] for host in env.servers}
+
+
+def wait_for_local_copies(env: Environment) -> None:
+    """A change reaches the local copies a moment after its commit."""
+    since = time.time()
+
+    def is_current(host: str) -> bool:
+        current_at = env.api(host, "GET", "/v1/status")["local_copy"].get("current_at")
+        return bool(current_at) and datetime.fromisoformat(current_at).timestamp() > since
+
+    wait_for(lambda: all(map(is_current, env.servers)), "all local copies are current")
 
 
 @pytest.fixture(scope="module")
@@ -145,6 +158,8 @@ def test_rotations_refuse_no_write_and_lose_no_value(env: Environment, initial: 
 
 def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initial: InitialState) -> None:
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "from after"}})
+    wait_for(lambda: passwords(env) == {"from after"}, "all servers have the value")
+    wait_for_local_copies(env)
     # A server that reads the database's tables during the restore would cause a deadlock.
     env.sql("db1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
     env.ssh("db1", f"runuser -u postgres -- pg_restore --clean --if-exists --single-transaction --dbname=sso {DUMP}")
@@ -160,8 +175,10 @@ def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initi
 
 
 def test_prune_keeps_the_secret_that_the_restored_values_need(env: Environment, initial: InitialState) -> None:
-    env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
+    wait_for_local_copies(env)  # a prune keeps all secrets while a copy has the discarded rows
+    printed = env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
     expected_key_ids = sorted([initial.key_id, initial.later_key_ids[-1]])
+    assert env.server("m2")["held_key_ids"] == expected_key_ids, printed
     wait_for(lambda: all(env.server(host)["held_key_ids"] == expected_key_ids for host in env.servers), "no server holds the others any more")
     assert passwords(env) == {"from before"}
 
