@@ -69,9 +69,12 @@ def test_a_port_is_closed_if_packets_are_dropped_or_rejected_like_those_for_a_po
 
     table = f"table inet test {{ chain input {{ type filter hook input priority -10; {rule('m1', 'drop')} {rule('m2', 'reject')} }}; }}"
     with changed(env, "db1", f"nft '{table}'", "nft delete table inet test"):
-        run = env.run_playbook("site", "--check", "-e", "sso_firewalld_zone=")
+        # The check of the ports comes first. A later task fails if it needs a new connection to the database.
+        run = env.run_playbook("site", "--check", "-e", "sso_firewalld_zone=", check=False)
     port = f"cannot reach port 5432/tcp of db1 ({env.address('db1')})"
     assert [each for each in (f"[WARNING]: m1 {port}: nothing answers", f"[WARNING]: m2 {port}: a firewall rejects it") if each not in run.text] == []
+    assert run.code == 0 or "the SSO database cannot be used" in run.text
+    env.wait_until_healthy()
 
 
 def test_a_postgresql_whose_data_has_vanished_is_not_initialized_again(env: Environment) -> None:
