@@ -65,7 +65,8 @@ def test_a_port_that_firewalld_closes_is_named_and_then_opened(env: Environment)
 
 def test_a_port_is_closed_if_packets_are_dropped_or_rejected_like_those_for_a_port_without_a_listener(env: Environment) -> None:
     def rule(source: str, action: str) -> str:
-        return f"ip saddr {env.address(source)} tcp dport 5432 ct state new {action};"
+        """Only for new connections. `ct state new` would also match those that were open before the kernel began to track them."""
+        return f"ip saddr {env.address(source)} tcp dport 5432 tcp flags & (syn | ack) == syn {action};"
 
     table = f"table inet test {{ chain input {{ type filter hook input priority -10; {rule('m1', 'drop')} {rule('m2', 'reject')} }}; }}"
     with changed(env, "db1", f"nft '{table}'", "nft delete table inet test"):
