@@ -115,6 +115,12 @@ changes:
       description: Those of the fields that have no value any more. Servers of release 0.2.0 do not return it.
       type: list
       elements: str
+    written_back_at:
+      description: When a repair has written this change back after a restore of the database, or V(null).
+      type: str
+    former_version:
+      description: The number that the version had before that repair, or V(null) if it is the same.
+      type: int
 versions:
   description: The versions of the entry, newest first.
   returned: success, with O(config) or O(principal), and without O(version)
@@ -127,7 +133,7 @@ versions:
     state:
       description:
         - V(current), or V(kept) or V(deleted) for a version that can come back.
-        - V(destroyed), V(expired), V(unreadable) or V(missing) for a version that cannot.
+        - V(destroyed), V(expired), V(unreadable), V(missing), V(lost) or V(moved) for a version that cannot.
       type: str
     written:
       description: The change that wrote it, as in RV(changes). It is V(null) if a server without history wrote it.

@@ -163,6 +163,9 @@ rights:
     rejected:
       description: The number of rows that this server rejects.
       type: int
+    put_back:
+      description: How many of these rows have a valid signature, but are older than what this server knows. A restore causes that.
+      type: int
     sentence:
       description: What is wrong with these rows, or V(none).
       type: str

@@ -54,7 +54,7 @@ def _server_concerns(info: Fields) -> t.Iterator[str]:
     if copy and (not copy["works"] or copy["warning"]):
         yield f"its local copy is not current: {copy['problem'] or copy['warning']}"
     if copy and copy["newer_rows"]:
-        yield "its local copy has configurations or rights that the database lacks: see docs/operations/offline.md"
+        yield "the SSO database has lost changes of values or rights: see docs/runbooks/rolled-back.md"
 
 
 def _master_concerns(infos: t.Mapping[str, Fields], groups: Groups, hostvars: t.Mapping[str, Fields]) -> list[str]:

@@ -213,6 +213,7 @@ PATHS_WITHOUT_ROLE = {
     ("POST", "/v1/peer/copy/keys"),
     ("POST", "/v1/peer/copy/rows"),
     ("POST", "/v1/peer/copy/states"),
+    ("POST", "/v1/peer/copy/authors"),
     ("POST", "/v1/peer/epoch"),
     ("POST", "/v1/peer/copy/keep"),
 }

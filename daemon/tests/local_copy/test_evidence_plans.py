@@ -6,7 +6,6 @@ from databases import create_schema
 from postgres import Postgres
 from sqlalchemy import insert
 
-from ssod.core.newest import Record
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.database import FORCE_INDEX_SCAN_SQL
@@ -24,8 +23,9 @@ def test_records_of_ten_rows_cost_ten_reads(postgres: Postgres) -> None:
     with engine.begin() as connection:
         connection.execute(insert(t.history), [record | {"name": f"c{number}", "at": number} for number in range(400)])
         connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
-        assert read_records(connection, CONFIGS, [(row, 1) for row in rows])[rows[3], 1] == [(3, "delete")]
-        assert read_deletions(connection, CONFIGS, rows)[rows[3]] == Record(1, 3)
+        (found,) = read_records(connection, CONFIGS, [(row, 1) for row in rows])[rows[3], 1]
+        assert (found.at, found.action) == (3, "delete")
+        assert read_deletions(connection, CONFIGS, rows)[rows[3]] == found
         read = connection.exec_driver_sql(
             "SELECT idx_tup_fetch + seq_tup_read FROM pg_stat_xact_user_tables WHERE relname = 'history'"
         )

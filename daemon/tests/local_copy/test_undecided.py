@@ -268,9 +268,9 @@ def test_keep_blocks_nothing_if_a_second_restore_has_brought_all_back(on_site: O
 
 def test_ledger_names_only_some_of_many_lost_configurations() -> None:
     rows = [RowId("config", ("store", f"c{number}")) for number in range(2 * MAX_NAMED_LOSSES)]
-    losses = Decisions(1, 0, {}).describe_losses(dict.fromkeys(rows, 5))
+    losses = Decisions(1, 1, 0, {}).describe_losses(dict.fromkeys(rows, 5))
     assert len(losses) == MAX_NAMED_LOSSES + 2
-    assert {Decisions(1, 0, losses).find_unknown_loss(each) for each in rows} == {5}
+    assert {Decisions(1, 1, 0, losses).find_unknown_loss(each) for each in rows} == {5}
 
 
 def test_standby_that_returns_as_a_plain_server_keeps_all_until_the_database_has_it(on_site: OnSite) -> None:

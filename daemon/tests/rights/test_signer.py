@@ -190,7 +190,7 @@ def test_server_remembers_only_the_rows_that_it_has_used_last() -> None:
     for number in (*range(MAX_SEEN_ROWS), 0, MAX_SEEN_ROWS):
         state.remember(RowId("config", (str(number),)), Signature(1, b"content"), 0)
     state.remember(RowId("config", ("from a bulk read",)), Signature(1, b"content"), 0, only_if_seen=True)
-    assert set(state.seen_keys("config")) == {(str(number),) for number in range(MAX_SEEN_ROWS + 1) if number != 1}
+    assert set(state.list_seen("config")) == {(str(number),) for number in range(MAX_SEEN_ROWS + 1) if number != 1}
 
 
 def test_server_reports_only_a_limited_number_of_rejected_rows() -> None:

@@ -36,7 +36,9 @@ class Checks:
         self.site, self.oracle = site, oracle
         self.asked_of_plain_server = {"b"}
         self.destroyed_in_era: dict[tuple[str, Content], int] = {}
-        self.has_forged = self.is_clock_wrong = False
+        self.has_forged = self.is_clock_wrong = self.has_added_field = False
+        # The last step has written this content together with a value of the extra field.
+        self.fresh_content: Content | None = None
         # For each user: the application, and the values that it had removed when it got the user.
         self._users: dict[str, tuple[str, frozenset[str]]] = {}
         self._reader, self._reader_address = ReaderMemory(), ("m2", 0)
@@ -128,10 +130,10 @@ class Checks:
         host, oracle, has_database = self.site[name], self.oracle, self.has_database(name)
         (owner, removed), where = self._users[user], f"{user} reads {key} on {name}"
         possible = oracle.may_serve(name, key, owner, has_database=has_database)
+        definitions = oracle.may_serve(name, DEFINITION, None, has_database=has_database)
         try:
             values = (await host.configs.get(caller(user), "store", key, reveal=True)).properties
         except SsodError as error:
-            definitions = oracle.may_serve(name, DEFINITION, None, has_database=has_database)
             is_entitled = all(oracle.is_entitled(user, each) for each in definitions) and host.node.keyring is not None
             assert not is_entitled or None in possible, f"{where}: unexpected refusal {error!r}"
             return False
@@ -139,7 +141,12 @@ class Checks:
         owners = {each.owner for each in oracle.states if each.key == key and each.content == content}
         assert owner in owners, f"{where}: {content} belongs to another application"
         assert not oracle.knows_withdrawal(name, user), f"{where}: the right is withdrawn"
-        assert values.get(EXTRA) not in removed, f"{where}: the field was removed before this user came"
+        assert self.has_added_field or values.get(EXTRA) not in removed, f"{where}: the field was removed before this user came"
+        assert EXTRA not in values or not oracle.is_of_removed_field(name, values[EXTRA]), (
+            f"{where}: it has a removed field's value"
+        )
+        if content == self.fresh_content and all(each and each.has_extra_field for each in definitions):
+            assert EXTRA in values, f"{where}: the value that was just written does not count"
         assert content in [each.content for each in possible if each], f"{where}: {content} instead of {possible}"
         is_known_destroyed = oracle.destroyed.get((key, content or ())) in oracle.servers[name].informed
         assert not is_known_destroyed or self.destroyed_in_era[key, content or ()] < oracle.era, f"{where}: {content} is destroyed"
@@ -213,7 +220,7 @@ class Checks:
                     f"the reader of {key} gets {response}, although {other} has its database"
                 )
         if states:
-            assert states[-1].step >= had or era < oracle.era, f"the reader has gone back to {states[-1]} from step {had}"
+            assert states[-1].step >= had or era < oracle.decided_era, f"the reader has gone back to {states[-1]} from step {had}"
             is_confirmed = self.has_database(name) and oracle.servers[name].era == oracle.era
             era = oracle.era if is_confirmed else max(states[0].era, era if states[0].step == had else 0)
             self._reader_has[key] = states[0].step, era

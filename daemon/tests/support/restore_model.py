@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from history_fixtures import FIELDS, config, define, now, roll_back
 from offline_fixtures import DAY, Site
-from restore_checks import EXTRA, NAMES, PENDING, ROLE, Checks, content_of
+from restore_checks import EXTRA, NAMES, PENDING, ROLE, Checks, Content, content_of
 from restore_oracle import DEFINITION, Branch, Holding, Oracle, Server, State
 from simulation import ADMIN, Host
 from timeline import Snapshot
@@ -32,6 +32,7 @@ THEMES = [
     ["stage", "stage", "activate", "activate", "discard", "write", "roll_back"],
     ["recreate", "write", "write", "delete_application", "roll_back", "change_users"],
     ["change_users", "change_users", "change_right", "change_right", "remove_field", "write"],
+    ["remove_field", "remove_field", "add_field", "add_field", "write", "write", "merge", "roll_back"],
 ]
 RARE = ["rotate", "lose_last_commit", "edit_row", "first_read", "dump", "repair", "put_back"]
 FAULTS = [
@@ -56,10 +57,17 @@ class Step(NamedTuple):
     seed: int
 
 
+class Mark(NamedTuple):
+    """A time to which an application can go back. `branch` is None if the servers may have served something else."""
+
+    time: int
+    step: int
+    branch: Branch | None
+
+
 class Dump(NamedTuple):
     snapshot: Snapshot
     branch: Branch
-    marks: tuple[int, ...]
     rotations: int
 
 
@@ -93,8 +101,9 @@ class Model:
         self.random = random.Random(0)  # noqa: S311  a seeded test
         self.dumps: list[Dump] = []
         self._steps = itertools.count(1)
-        # Times on the database's branch, to which an application can go back.
-        self._marks: tuple[int, ...] = ()
+        self._marks: list[Mark] = []
+        # The last step that may have removed the extra field. The ledger has only the time of the last removal.
+        self._last_removal = 0
         self._rotations = self._rotations_in_database = 0
         # Contents that several versions have.
         self._copied: set[tuple[str, ...] | None] = set()
@@ -118,7 +127,8 @@ class Model:
                 return
             await self.heal()  # otherwise, most steps of a history could be impossible
         await self.settle()
-        self._marks += (now(),)
+        self.checks.fresh_content = None
+        self._marks.append(Mark(now(), next(self._steps), None if self._has_restored else self.oracle.branch))
 
     async def finish(self) -> None:
         await self.heal()
@@ -210,8 +220,17 @@ class Model:
 
     def _record(self, name: str, *states: State) -> None:
         self.oracle.record(*states)
+        self._write_extra_values([each for each in self.oracle.extra_values if not self.oracle.is_of_removed_field(name, each)])
         for each in states:  # a server remembers what it has written, even if it does not copy it
             self.oracle.servers[name].held[each] = Holding(self.oracle.era, self.oracle.era, is_sure=False)
+
+    def _write_extra_values(self, values: Collection[str]) -> None:
+        """A write may have taken over these values."""
+        self.oracle.extra_values |= dict.fromkeys(values, next(self._steps))
+
+    def _note_field_removal(self, name: str, *, is_sure: bool) -> None:
+        self._last_removal = self._withdraw(name, ())
+        self.oracle.field_removals += [self._last_removal] * is_sure
 
     def _withdraw(self, name: str, users: Collection[str]) -> int:
         step = next(self._steps)
@@ -235,6 +254,9 @@ class Model:
             values[EXTRA] = f"x{values['password']}"
         await self._change(name, self._put(name, key, values))
         self._record(name, self._state(key, content_of(values)))
+        if EXTRA in values:
+            self._write_extra_values([values[EXTRA]])
+            self.checks.fresh_content = content_of(values)
 
     async def merge(self) -> None:
         name, before, host = self._writer(), self._live(*NAMES), self._token("h")
@@ -264,6 +286,7 @@ class Model:
         )
         content = content_of(await self.checks.read_stored(name, key))
         self._copied |= {content} if self._has_removed_field or self.oracle.era else set()
+        self._write_extra_values(self.oracle.extra_values)
         self._record(name, self._state(key, content))
 
     async def destroy(self) -> None:
@@ -320,6 +343,8 @@ class Model:
             newer = {state: each for server in oracle.servers for state, each in self._newer(server, DEFINITION).items()}
         step = self._withdraw(name, {user for each in known if each for user in each.users}.difference(users))
         oracle.doubtful += [(user, step) for each in newer for user in each.users.difference(users)]
+        if not has_extra_field:
+            self._note_field_removal(name, is_sure=before is not None and before.has_extra_field)
         if before is not None and before.has_extra_field and not has_extra_field:
             values = {f"x{each.content[0]}" for each in oracle.branch.current.values() if each.content and each.key in NAMES}
             oracle.branch, self._has_removed_field = replace(oracle.branch, removed=oracle.branch.removed | values), True
@@ -349,6 +374,11 @@ class Model:
         name, before = self._writer(), self._definition()
         await self._define(name, before.owner, self._kept_users(before) or [self._token("user:u")], has_extra_field=False)
 
+    async def add_field(self) -> None:
+        name, before = self._writer(), self._definition()
+        await self._define(name, before.owner, [*self._kept_users(before), self._token("user:u")], has_extra_field=True)
+        self.checks.has_added_field = True
+
     async def delete_application(self) -> None:
         name, before = self._writer(), self._definition()
         await self._attempt(self.site[name].applications.delete(ADMIN, "store", with_data=True, dry_run=False))
@@ -372,11 +402,16 @@ class Model:
         before, staged = oracle.branch.live(DEFINITION), oracle.branch.live(PENDING)
         if before is not None and self._kept_users(before) != sorted(before.users):
             raise Impossible
-        await self._attempt(
-            roll_back(self.site[name], "store", self.random.choice(self._marks)), ["RollbackRefused", *self._undecided()]
-        )
+        mark, entries = self.random.choice(self._marks[-self.random.choice([8, 100]) :]), await self.checks.read_entries(name)
+        await self._attempt(roll_back(self.site[name], "store", mark.time), ["RollbackRefused", *self._undecided()])
         found = await self.checks.read_definition(name)
         assert found is not None
+        if before is not None and before.owner == found.owner:
+            await self._check_rollback(name, mark, entries)
+        until = mark.step if self._last_removal < mark.step else 0
+        self._write_extra_values([each for each in oracle.extra_values if not oracle.is_of_removed_field(name, each, until)])
+        if not found.has_extra_field:
+            self._note_field_removal(name, is_sure=before is not None and before.owner == found.owner and before.has_extra_field)
         if before is not None and before.owner != found.owner:
             self._note_deletion(name, before)
         elif before is not None:
@@ -394,6 +429,13 @@ class Model:
                 if ":" in key and content is None:
                     self._withdraw(name, [key])
                 self._record(name, self._state(key, content, current.owner if ":" in key and current else None))
+
+    async def _check_rollback(self, name: str, mark: Mark, before: dict[str, Content | None]) -> None:
+        """If the database has the version of that time, an entry gets it, or is skipped. It never gets another one."""
+        for key in NAMES:
+            if (then := mark.branch and mark.branch.live(key)) and then in self.oracle.branch.past:
+                found = content_of(await self.checks.read_stored(name, key))
+                assert found in {then.content, before[key]}, f"the rollback has given {found} to {key}, which had {then}"
 
     async def change_right(self) -> None:
         name, kind, branch = self._writer(), self.random.choice(["unit:", "role:"]), self.oracle.branch
@@ -429,7 +471,7 @@ class Model:
     # Restores
 
     def _dump(self) -> Dump:
-        return Dump(self.site.snapshot(), self.oracle.branch, self._marks, self._rotations_in_database)
+        return Dump(self.site.snapshot(), self.oracle.branch, self._rotations_in_database)
 
     async def dump(self) -> None:
         self.dumps.append(self._dump())
@@ -440,7 +482,7 @@ class Model:
         dump = dump or self.random.choice(self.dumps[-1:] if self.random.random() < 0.7 else self.dumps)
         self.site.replace_database(dump.snapshot)
         self._has_restored = True
-        self.oracle.branch, self._marks, self._rotations_in_database = dump.branch, dump.marks, dump.rotations
+        self.oracle.branch, self._rotations_in_database = dump.branch, dump.rotations
 
     async def lose_last_commit(self) -> None:
         """No copy has read it yet."""
@@ -474,7 +516,7 @@ class Model:
             return
         is_whole = len([name for name in self.checks.connected() if self.checks.has_database(name)]) == len(oracle.servers)
         self._has_restored &= not (is_whole and (choice == "discard" or (choice == "restore" and not result.newer.skipped)))
-        oracle.decide(None if choice == "restore" and "m2" in result.newer.silent_servers else choice)
+        oracle.decide(choice)
         oracle.servers["m1"].era = oracle.era
 
     async def _interrupt(self, host: Host, work: Callable[[], Awaitable[object]], after: int) -> None:

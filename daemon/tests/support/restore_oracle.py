@@ -79,13 +79,17 @@ class Oracle:
         self.servers = servers
         self.branch = Branch()
         self.states: list[State] = []
-        # A repair without a choice begins an era in which the servers may or may not have gone back.
-        self.era, self.decided_era, self.discarded_era = 0, 0, 0
+        # Each repair begins an era. Values go back only at `keep` or `discard`, in the `decided_era`. Lost deletions surely end
+        # in the `settled_era`. After a repair without a choice, they may or may not have ended.
+        self.era, self.settled_era, self.decided_era, self.discarded_era = 0, 0, 0, 0
         # Each withdrawal has a user or the key of a right, and its step. `doubtful` ones may have happened.
         self.withdrawals: list[tuple[str, int]] = []
         self.doubtful: list[tuple[str, int]] = []
         self.application_deletions: list[int] = []
         self.destroyed: dict[tuple[str, tuple[str, ...]], int] = {}
+        # The steps that have removed the extra field, and the last step that has written each of its values on purpose.
+        self.field_removals: list[int] = []
+        self.extra_values: dict[str, int] = {}
 
     def record(self, *states: State) -> None:
         self.states += states
@@ -93,7 +97,8 @@ class Oracle:
 
     def decide(self, choice: str | None) -> None:
         self.era += 1
-        self.decided_era = self.era if choice else self.decided_era
+        self.settled_era = self.era if choice else self.settled_era
+        self.decided_era = self.era if choice in {"keep", "discard"} else self.decided_era
         self.discarded_era = self.era if choice == "discard" else self.discarded_era
 
     def share_ledgers(self, names: Iterable[str]) -> None:
@@ -130,6 +135,10 @@ class Oracle:
     def is_destroyed(self, state: State) -> bool:
         return (state.key, state.content) in self.destroyed
 
+    def is_of_removed_field(self, name: str, value: str, until: float = float("inf")) -> bool:
+        """Whether this server knows that the field of this value was removed, even if another field has its name now."""
+        return any(self.extra_values[value] < step < until and step in self.servers[name].informed for step in self.field_removals)
+
     def is_void(self, definition: State) -> bool:
         """The deletion of any application with this name takes the rights of all earlier definitions."""
         return definition.content is None or any(step > definition.step for step in self.application_deletions)
@@ -149,11 +158,12 @@ class Oracle:
         base = self.branch.current.get(key) if has_database and key not in self.branch.forged else server.mirror.get(key)
         base = base if base is not None and owner in {None, base.owner} else None
         lost = {state: each for state, each in self.lost_states(name, key).items() if owner in {None, state.owner}}
-        sure = [state for state, each in lost.items() if self.is_intact(state, each) and each.first == self.era]
+        sure = [state for state, each in lost.items() if self.is_intact(state, each) and self._surely_counts(state, each)]
         best = max([*sure, *filter(None, [base])], key=lambda each: each.step, default=None)
         era = server.era if has_database else server.applied_era
-        known_decision = self.decided_era if era >= self.decided_era else 0
-        newer = [state for state, each in lost.items() if each.last >= known_decision and state.step > (best.step if best else -1)]
+        newer = [
+            state for state, each in lost.items() if self._may_count(state, each, era) and state.step > (best.step if best else -1)
+        ]
         possible = [best, *newer]
         is_doubtful = any(each is not None and (self.is_destroyed(each) or each.content is None) for each in possible)
         is_doubtful |= any(not lost[each].is_sure for each in newer) or not (has_database or server.has_valid_copy)
@@ -161,6 +171,13 @@ class Oracle:
         has_lost_field = best is not None and best.content is not None and f"x{best.content[0]}" in self.branch.removed
         is_doubtful |= has_lost_field and key in self.branch.forged
         return [each for each in possible if each is None or each.content is not None] + [None] * is_doubtful
+
+    def _surely_counts(self, state: State, holding: Holding) -> bool:
+        return holding.first >= (self.decided_era if state.content and not self.is_destroyed(state) else self.era)
+
+    def _may_count(self, state: State, holding: Holding, known_era: int) -> bool:
+        end = self.decided_era if state.content else self.settled_era
+        return holding.last >= end or known_era < end
 
     def is_entitled(self, user: str, definition: State | None) -> bool:
         if definition is None or user not in definition.users or self.is_void(definition):

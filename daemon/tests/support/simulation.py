@@ -61,7 +61,7 @@ from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
@@ -305,6 +305,9 @@ class PeerLink:
         if server.name in self._network.without_states:
             raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
         return await self._network.reach(self._name, server).copy_offers.read_states(table, keys)
+
+    async def read_copied_authors(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedAuthors:
+        return await self._network.reach(self._name, server).copy_offers.read_authors(table, keys)
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

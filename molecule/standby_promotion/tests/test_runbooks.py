@@ -93,6 +93,8 @@ def test_runbook_repairs_the_database(env: Environment, probes: Probes, current_
     assert "the database would be repaired" in env.run_playbook("promote_master", "--check", "-e", f"sso_new_master={current_state.master}").output
     with runbook("rolled-back", env, report) as book:
         book.run(current_state.master)
+    assert "next: run backup_secret.yml" in book.output
+    env.run_playbook("backup_secret")
     probes.wait_for_encryption()
     assert [(env.server(host)["key_id"], env.status(host)["rollback"]) for host in env.servers] == [(current_state.key_id, None)] * len(env.servers)
     assert env.master_and_standby()[0] == current_state.master

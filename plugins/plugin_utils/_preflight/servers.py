@@ -87,7 +87,7 @@ def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any 
     if steps and "server" in looks.get(host, {}) and any(each.get("newer_rows") or each.get("awaits_decision") for each in copies):
         errors.append(
             f"local copies have configurations or rights that the database has lost, and {host} may have the only copy: decide about them"
-            " first (docs/operations/offline.md, After a restore)"
+            " first (docs/runbooks/rolled-back.md)"
         )
     if looks.get(host, {}).get("unreachable") and not is_gone:
         errors.append(

@@ -103,7 +103,7 @@ def _read_newest_applications(
     stamps = {name: each.signature.signed_at for name, each in verdicts.items() if each.signature is not None}
     read = {RowId(APPLICATIONS.name, (name,)): stamps.get(name, 0) for name in (rows if names is None else names)}
     for row, known in signer.lost_rows.find(connection, APPLICATIONS, read, is_whole_table=names is None).items():
-        name, served = row.key[0], choose(known, signer.decisions.generation, find_name_holder(row, known, signer.decisions))
+        name, served = row.key[0], choose(known, signer.decisions, find_name_holder(row, known, signer.decisions))
         stored = applications.get(name)
         if served is None or served is known.mirror:
             continue

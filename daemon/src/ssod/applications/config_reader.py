@@ -79,6 +79,7 @@ class _CachedConfig(NamedTuple):
     record: ConfigRecord
     responses: dict[bool, _EncryptedConfigResponse]
     state: RowState | None
+    rank: tuple[int, int] | None
     lost_at: datetime | None = None
     is_written: bool = False
 
@@ -159,7 +160,8 @@ class ConfigReader(ServiceBase):
             state = written.state
             if state and state.row and state.identity == application.identity and not self._may_have_lost_rows(application):
                 record = config_from_row(state.row.columns, dict(state.row.values))
-                keep(_CachedConfig(record, {}, state, is_written=True), written.transaction)
+                rank = self._node.rights.decisions.rank_value(state), state.stamp
+                keep(_CachedConfig(record, {}, state, rank, is_written=True), written.transaction)
         self.forget_older(application, name, written.version)  # another server may have written the same values
         return written
 
@@ -177,13 +179,13 @@ class ConfigReader(ServiceBase):
             opened = await self._executor(self._repository.get_config, application.name, name, application.identity)
             plaintexts = opened.plaintexts
             self._copy.follow([row])
-            return _CachedConfig(opened.record, {}, opened.state, self._node.utc_now() if opened.is_lost else None)
+            return _CachedConfig(opened.record, {}, opened.state, opened.rank, self._node.utc_now() if opened.is_lost else None)
 
         async def load_copy() -> tuple[_CachedConfig, datetime]:
             nonlocal plaintexts
             opened, as_of = await self._copy.read_state(row, application.identity, open_config_state)
             plaintexts = opened.plaintexts
-            return _CachedConfig(opened.record, {}, opened.state), as_of
+            return _CachedConfig(opened.record, {}, opened.state, opened.rank), as_of
 
         key = _cache_key(application, name)
         try:
@@ -303,8 +305,7 @@ class ConfigReader(ServiceBase):
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }
-        state, cached_at = read.cached.state, read.cached_at or read.cached.lost_at
-        return DecryptedConfig(record, properties, masked, key_ids, cached_at, state and (state.rank, state.stamp))
+        return DecryptedConfig(record, properties, masked, key_ids, read.cached_at or read.cached.lost_at, read.cached.rank)
 
     async def reveal_field(self, permit: Permit, action: str, application: Application, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""

@@ -34,7 +34,8 @@ from ssod.errors import NoKeyring, NotFound, Rejected, RowNotTrusted
 
 class OpenedConfig(NamedTuple):
     """`plaintexts` are the values that the check of the signature has decrypted. `state` is None while rights are not checked.
-    With `is_lost`, it is not from the database. `has_newer` means that the database has lost a newer version.
+    With `is_lost`, it is not from the database. `has_newer` means that the database has lost a newer version. `rank` is for readers
+    (client/rank.py).
     """
 
     record: ConfigRecord
@@ -42,6 +43,7 @@ class OpenedConfig(NamedTuple):
     state: RowState | None = None
     is_lost: bool = False
     has_newer: bool = False
+    rank: tuple[int, int] | None = None
 
     def __repr__(self) -> str:
         return f"OpenedConfig({self.record.application}/{self.record.name})"
@@ -62,13 +64,18 @@ def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
     )
 
 
+def _open(signer: RowSigner, row: SignedRow | StoredEntry, plaintexts: Plaintexts, state: RowState | None = None) -> OpenedConfig:
+    record = config_from_row(row[0], signer.omit_removed_fields(CONFIGS, *row))
+    return OpenedConfig(record, plaintexts, state, rank=state and (signer.decisions.rank_value(state), state.stamp))
+
+
 def _open_stored(signer: RowSigner, stored: StoredEntry, owner: int) -> OpenedConfig:
     plaintexts = signer.decrypt_values(CONFIGS, *stored) if signer.is_checked else {}
     signature, state = signer.require(CONFIGS, *stored, plaintexts), None
     if signature is not None:
-        rank = max(signature.signed_at, signer.decisions.generation)
+        rank = max(signature.signed_at, signer.decisions.settled)
         state = RowState(signature.signed_at, rank, owner, Record(stored.version), SignedRow(dict(stored.row), stored.envelopes))
-    return OpenedConfig(config_from_row(*stored), plaintexts, state)
+    return _open(signer, stored, plaintexts, state)
 
 
 def open_config_state(signer: RowSigner, state: RowState) -> OpenedConfig:
@@ -76,9 +83,7 @@ def open_config_state(signer: RowSigner, state: RowState) -> OpenedConfig:
     assert state.row is not None  # noqa: S101  for the type checker
     plaintexts = signer.decrypt_values(CONFIGS, *state.row)
     signer.require(CONFIGS, *state.row, plaintexts)
-    removed = signer.decisions.find_removed_fields(state.row.columns["application"], state) if state.is_lost else ()
-    envelopes = {field: each for field, each in state.row.values.items() if field not in removed}
-    return OpenedConfig(config_from_row(state.row.columns, envelopes), plaintexts, state)
+    return _open(signer, state.row, plaintexts, state)
 
 
 class ConfigRepository(Repository):
@@ -127,7 +132,7 @@ class ConfigRepository(Repository):
             refusal = error
         stamp = opened.state.stamp if opened is not None and opened.state is not None else 0
         if (known := signer.lost_rows.find(None, CONFIGS, {row: stamp}).get(row)) is not None:
-            served = choose(known, signer.decisions.generation, identity)
+            served = choose(known, signer.decisions, identity)
             if served is not None and served.row is not None:
                 return open_config_state(signer, served)._replace(is_lost=served is not known.mirror)
             if served is not None and served is not known.mirror and opened is not None:
@@ -161,7 +166,7 @@ class ConfigRepository(Repository):
             may_be_outdated = lost is not None and lost.row is None and lost.stamp >= signer.decisions.generation
             if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts) or ("outdated" if may_be_outdated else None):
                 return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {}, has_newer=lost is not None)
-            return OpenedConfig(config_from_row(*stored), plaintexts, has_newer=lost is not None)
+            return _open(signer, stored, plaintexts)._replace(has_newer=lost is not None)
 
         return [open_config(found.get(key), newer.get(rows[key])) for key in keys]
 

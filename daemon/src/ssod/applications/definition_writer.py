@@ -3,20 +3,20 @@
 Each function sends a constant number of statements.
 """
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from sqlalchemy import select, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import Author
-from ssod.core.newest import RowState, newer_row_error, removed_field_key
+from ssod.core.newest import RowState, newer_row_error
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, application_to_row
 from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
 from ssod.db.grant_writer import add_grant_deletion
-from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, read_newest_versions
+from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, read_newest_versions, read_next_history_time
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -53,18 +53,13 @@ def require_known_rights(signer: RowSigner, name: str, newer: RowState | None) -
         raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
 
 
-def _void_lost_values(signer: RowSigner, application: str, fields: Iterable[str]) -> None:
-    """A local copy may have lost values of these fields. A later field with the same name must not get them."""
-    if not signer.is_copying and (keys := [removed_field_key(application, each) for each in fields]):
-        signer.withdraw(keys, max(signer.decisions.find_loss(application), *(signer.lost_rights.get(each, 0) for each in keys)))
-
-
-def remove_lost_fields(signer: RowSigner, desired: Application, newer: RowState | None) -> None:
+def remove_lost_fields(connection: SigningConnection, desired: Application, newer: RowState | None) -> None:
     """Remove the fields that only a lost definition has. `newer` is this server's, which the ledger may not name yet."""
-    fields = signer.decisions.list_lost_fields(desired.name)
+    fields = set(connection.signer.decisions.list_lost_fields(desired.name))
     if newer is not None and newer.row is not None:
         fields |= {each["name"] for each in newer.row.columns["fields"]}
-    _void_lost_values(signer, desired.name, fields - {each.name for each in desired.fields})
+    if fields := fields - {each.name for each in desired.fields}:
+        connection.signer.remove_fields(desired.name, fields, max(read_next_history_time(connection), newer.rank if newer else 0))
 
 
 def add_definition(history: HistoryWriter, application: Application, old: Columns | None) -> None:
@@ -105,7 +100,8 @@ def record_replacement(
         attributes=application_to_row(before, before.version),
         grants=add_grant_deletions(history, before.name, deleting),
     )
-    _void_lost_values(history.connection.signer, before.name, set(deleting) - {ALL_DATA_MARKER})
+    if fields := set(deleting) - {ALL_DATA_MARKER}:
+        history.connection.signer.remove_fields(before.name, fields, history.next_time())
     change = change._replace(current=before.version, content=None if before.rejected else content)
     return history.record(before, "application", change, newest or _read_newest(history.connection, [before.name])[before.name])
 
@@ -151,7 +147,7 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
     for each in applications:
         require_own_name(each.name, each.created_at, newer.get(each.name))
         require_known_rights(connection.signer, each.name, newer.get(each.name))
-        remove_lost_fields(connection.signer, each, newer.get(each.name))
+        remove_lost_fields(connection, each, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
         change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))
         stored.append(each._replace(version=record_replacement(history, before, change, (), newest[each.name])))

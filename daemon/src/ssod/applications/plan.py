@@ -152,9 +152,8 @@ def describe_losses_in_copies(before: Application, desired: Application, decisio
         return []
     if before.type != desired.type:
         return ["the configurations that only local copies have are deleted"]
-    fields = ({each.name for each in before.fields} | decisions.list_lost_fields(desired.name)) - {
-        each.name for each in desired.fields
-    }
+    fields = {*(each.name for each in before.fields), *decisions.list_lost_fields(desired.name)}
+    fields -= {each.name for each in desired.fields}
     return [f"field {each} is deleted from the configurations that only local copies have" for each in sorted(fields)]
 
 

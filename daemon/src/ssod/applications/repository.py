@@ -177,9 +177,9 @@ class ApplicationRepository(Repository):
                 lost = application_from_verdict(newer.row.columns, signer.inspect(APPLICATIONS, newer.row.columns))
                 rights |= {detail_right(own_right, role, each) for role in PRINCIPAL_COLUMNS for each in getattr(lost, role)} - kept
                 signer.withdraw([] if dry_run else rights, newer.stamp)
-            fields = signer.decisions.list_lost_fields(desired.name) - {each.name for each in desired.fields}
+            fields = signer.decisions.list_lost_fields(desired.name).keys() - {each.name for each in desired.fields}
             if not dry_run:
-                remove_lost_fields(signer, desired, None)
+                remove_lost_fields(connection, desired, None)
             return sorted([*(each.removeprefix(f"{own_right}/") for each in rights), *(f"field {each}" for each in fields)])
 
     def is_outdated(self, name: str) -> bool:
@@ -249,7 +249,7 @@ class ApplicationRepository(Repository):
                 fields=changed_properties(before, desired),
                 restored=restored,
             )
-            remove_lost_fields(connection.signer, desired, newer)
+            remove_lost_fields(connection, desired, newer)
             desired = desired._replace(version=record_replacement(history, before, change, deleting))
             history.rows.send(connection)
             if has_data_to_delete:

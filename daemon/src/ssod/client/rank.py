@@ -1,6 +1,6 @@
 """Decides whether an answer is older than one that a reader has already got. All readers follow this rule.
 
-A server sends a `rank` with each configuration. It rises with each change, and with each decision about a restored database.
+A server sends a `rank` with each configuration. It rises with each change, and when somebody decides to go back after a restore.
 """
 
 from __future__ import annotations

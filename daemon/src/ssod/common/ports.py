@@ -17,7 +17,7 @@ from ssod.db.database import Database
 from ssod.db.records import ServerRecord
 from ssod.db.signing.signer import RowSigner
 from ssod.errors import DatabaseUnavailable
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
@@ -187,6 +187,10 @@ class Peers(Protocol):
     async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows: ...
 
     async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates: ...
+
+    async def read_copied_authors(
+        self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float
+    ) -> CopiedAuthors: ...
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

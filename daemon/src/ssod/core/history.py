@@ -22,13 +22,19 @@ StepAction = Literal["rollback", "undelete", "delete", "none", "skip"]
 #   expired     the limits of the application have removed it
 #   unreadable  its secret is pruned, or it was damaged or rejected when it was replaced
 #   missing     a server without history has replaced it
-VersionState = Literal["current", "kept", "deleted", "destroyed", "expired", "unreadable", "missing"]
+#   lost        the database has lost it in a restore, and no server had it
+#   moved       a repair has given it a higher number
+VersionState = Literal["current", "kept", "deleted", "destroyed", "expired", "unreadable", "missing", "lost", "moved"]
+# Nothing of such a version is stored, and nobody has removed it on purpose.
+ABSENT_STATES: frozenset[VersionState] = frozenset({"expired", "missing", "lost", "moved"})
 
 WHY_VERSION_IS_GONE: dict[VersionState, str] = {
     "destroyed": "was destroyed",
     "expired": "has expired",
     "unreadable": "is unreadable: its master secret is pruned or missing, or it was damaged or rejected",
     "missing": "was not kept, for example because an earlier release of ssod has replaced it",
+    "lost": "was lost when the database was restored",
+    "moved": "got a higher number when the restored database was repaired",
 }
 MICROSECONDS_PER_DAY = 86_400 * 1_000_000
 
@@ -49,11 +55,21 @@ class HistoryLimits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 DEFAULT_HISTORY_LIMITS = HistoryLimits()
 
 
+class Origin(NamedTuple):
+    """A repair has written back a change that the database had lost. This is when it was made, and the number of its version then.
+    That number is 0 if it is unknown.
+    """
+
+    version: int
+    at: int
+
+
 class Author(NamedTuple):
     """Who makes a change, and on which server."""
 
     caller: str
     server: str
+    origin: Origin | None = None
 
 
 UNKNOWN_AUTHOR = Author("", "")
@@ -77,7 +93,7 @@ class Changes(NamedTuple):
 class ChangeRecord(NamedTuple):
     """One change of a version. `replaced` is the version that was current before, or 0 if there was none. It is None if the change
     concerns only an old version. `restored` is the version that a rollback has copied. `removed` are those of the `fields` that
-    have no value any more.
+    have no value any more. `at` is when the database got the record.
     """
 
     application: str
@@ -92,6 +108,16 @@ class ChangeRecord(NamedTuple):
     server: str
     fields: tuple[str, ...]
     removed: tuple[str, ...] = ()
+    origin: Origin | None = None
+
+    @property
+    def made_at(self) -> int:
+        return self.at if self.origin is None else self.origin.at
+
+    @property
+    def first_version(self) -> int:
+        """The number that the version had when the change was made."""
+        return (self.origin and self.origin.version) or self.version
 
 
 class Version(NamedTuple):
@@ -147,11 +173,18 @@ def summarize_versions(
     destroyed = {each.version: each for each in records if each.action == "destroy"}
     # A version that was undeleted is no longer replaced by its deletion.
     replaced = {each.replaced for each in records if each.action != "delete"} | deleted.keys()
+    # After a restore, a write skips the numbers of lost versions. A repair brings some of them back under other numbers.
+    moved = {each.first_version: each.made_at for each in written.values() if each.first_version != each.version}
+    gaps = [range((each.replaced or 0) + 1, each.version) for each in written.values() if each.replaced or each.origin]
 
     def state_of(number: int) -> VersionState:
         if number in is_readable:
             return "unreadable" if not is_readable[number] else "deleted" if number in deleted else "kept"
-        return "destroyed" if number in destroyed else "expired" if number in replaced else "missing"
+        if number in destroyed:
+            return "destroyed"
+        if number in moved and (number not in written or written[number].made_at == moved[number]):
+            return "moved"
+        return "expired" if number in replaced else "lost" if any(number in each for each in gaps) else "missing"
 
     versions = [
         Version(n, state_of(n), written.get(n), deleted.get(n), destroyed.get(n)) for n in reversed(numbers) if n != current

@@ -7,9 +7,20 @@ All times are microseconds since 1970.
 from collections.abc import Collection, Iterable, Mapping
 from datetime import UTC, datetime, timedelta
 from types import MappingProxyType
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeVar
 
-from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawal, Withdrawals, identity_right, row_right, source_right
+from ssod.core import withdrawal_keys as keys
+from ssod.core.history import Author
+from ssod.core.rights import (
+    NEVER_WITHDRAWN,
+    ROLLED_BACK_RUNBOOK,
+    RowId,
+    Withdrawal,
+    Withdrawals,
+    identity_right,
+    row_right,
+    source_right,
+)
 from ssod.errors import RowNotTrusted
 
 # What to do with the rows that a copy has and a restored database lacks.
@@ -17,18 +28,16 @@ NewerRowsChoice = Literal["keep", "restore", "discard"]
 
 # Release 0.3.0 counted its repairs. Every such count is below this, and every time is above it.
 FIRST_GENERATION = 1 << 32
-LOSS_PREFIX = "lost/"
-MAPPINGS_GENERATION_KEY = "decided/mapping"
 # The ledger names this many lost configurations. A further one stands for all configurations of its application.
 MAX_NAMED_LOSSES = 200
-_LOST_RIGHT_PREFIX = "lost right/"
-_UNNAMED_PREFIX = "lost rights of/"
 # The ledger never shrinks, so it names only this many rights of one restore. For a further one, it names the application.
 MAX_NAMED_RIGHTS = 1000
 
-HINT_DECIDE = "on the master, run `ssoctl database repair --newer-rows restore`, or `discard` if you went back on purpose"
+HINT_DECIDE = f"run `ssoctl database repair --newer-rows restore` on the master; see {ROLLED_BACK_RUNBOOK}"
 
 _EPOCH = datetime.fromtimestamp(0, UTC)
+_LAST_REPAIR, _END_OF_LOSSES = keys.to_key(keys.LastRepair()), keys.to_key(keys.EndOfLosses())
+_L = TypeVar("_L", bound=keys.Loss)
 
 
 class SignedRow(NamedTuple):
@@ -46,9 +55,9 @@ class Record(NamedTuple):
 class RowState(NamedTuple):
     """A row as the database once had it, or its deletion if `row` is None.
 
-    `stamp` is the time of the signature or the deletion. `rank` is the stamp, or the last generation in which the database had
-    this state, if that is later. `identity` is `created_at` of the row's application, or None if it has none or that is unknown.
-    `is_lost`: a read of the database has shown that it lacks this state.
+    `stamp` is the time of the signature or the deletion. `rank` is the stamp, or the time of the last repair after which the
+    database had this state, if that is later. `identity` is `created_at` of the row's application, or None if it has none or that
+    is unknown. `is_lost`: a read of the database has shown that it lacks this state. `author` is from its record in the history.
     """
 
     stamp: int
@@ -57,6 +66,7 @@ class RowState(NamedTuple):
     record: Record
     row: SignedRow | None
     is_lost: bool = False
+    author: Author | None = None
 
     @property
     def updated_at(self) -> int:
@@ -103,129 +113,119 @@ class Found(NamedTuple):
     owner: int | None = None
 
 
-class LostRight(NamedTuple):
-    rank: int
-    application: str | None
-
-
 class Decisions(NamedTuple):
-    """What people have decided, from the ledger. The `generation` rises with each decision about a restore. `discarded_before` is
-    the generation of the last one that has discarded the lost rows.
+    """What people have decided about restores, from the ledger. Each field has the time of the last such decision.
+
+    `generation`: a `keep` or a `discard`. Only they let a value go back. `settled`: any repair. It lets mappings go back, and
+    accepts the rows whose deletion was lost. `discarded_before`: a `discard`.
     """
 
     generation: int
+    settled: int
     discarded_before: int
     withdrawals: Withdrawals
 
-    def generation_of(self, table: str) -> int:
-        """No copy restores mappings, so a `restore` that waits for a standby has decided about them already."""
-        own = self.withdrawals.get(MAPPINGS_GENERATION_KEY, NEVER_WITHDRAWN).at if table == "mapping" else 0
-        return max(self.generation, own)
+    def is_undecided(self, state: RowState) -> bool:
+        """Whether this lost state still counts against the database's older one."""
+        return state.rank >= (self.settled if state.row is None else self.generation)
 
-    def has_withdrawn(self, right: str, time: int) -> bool:
-        withdrawal = self.withdrawals.get(right, NEVER_WITHDRAWN)
+    def rank_value(self, state: RowState) -> int:
+        """Like `state.rank`, but only `keep` and `discard` raise it."""
+        return max(state.stamp, min(state.rank, self.generation))
+
+    def has_withdrawn(self, right: str | keys.RestoreRecord, time: int) -> bool:
+        withdrawal = self.withdrawals.get(right if isinstance(right, str) else keys.to_key(right), NEVER_WITHDRAWN)
         return withdrawal.is_active and withdrawal.at >= time
-
-    def find_loss(self, application: str) -> int:
-        """The rank of the newest configuration of this application that only copies have, or 0. `restore` and `discard` end it."""
-        return self._rank_of_loss(loss_key(application))
-
-    def find_unknown_loss(self, row: RowId, own: Iterable[RowState] = ()) -> int:
-        """The rank of a state of this configuration that only another copy may have, or 0. `own` are this copy's lost states."""
-        rank = max(self._rank_of_loss(loss_key(row.key[0], name)) for name in (row.key[1], ""))
-        return rank if all(each.rank < rank for each in own) else 0
-
-    def describe_losses(self, ranks: Mapping[RowId, int]) -> dict[str, Withdrawal]:
-        """What the ledger must say about these lost configurations."""
-        named = {key for key in self.withdrawals if key.startswith(LOSS_PREFIX) and key.count("/") > 1 and self._rank_of_loss(key)}
-        losses: dict[str, Withdrawal] = {}
-        for row, rank in ranks.items():
-            if len(named) < MAX_NAMED_LOSSES:
-                named.add(loss_key(*row.key))
-            for key in (loss_key(row.key[0]), loss_key(*row.key) if loss_key(*row.key) in named else loss_key(row.key[0], "")):
-                losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(rank, True))
-        return losses
-
-    def has_undecided_loss(self) -> bool:
-        return any(self._rank_of_loss(key) >= self.generation for key in self.withdrawals if key.startswith(LOSS_PREFIX))
-
-    def list_lost_rights(self) -> dict[str, int]:
-        """The rights that only copies have and that nobody has withdrawn, with their ranks."""
-        keys = (key for key in self.withdrawals if key.startswith(_LOST_RIGHT_PREFIX))
-        ranks = {key.removeprefix(_LOST_RIGHT_PREFIX): self._rank_of_loss(key) for key in keys}
-        return {right: rank for right, rank in ranks.items() if rank and not self.has_withdrawn(right, rank)}
-
-    def list_lost_fields(self, application: str) -> set[str]:
-        """The fields that only a lost definition has, and that nobody has removed."""
-        prefix = removed_field_key(application, "")
-        return {each.removeprefix(prefix) for each in self.list_lost_rights() if each.startswith(prefix)}
-
-    def has_unnamed_lost_rights(self, application: str) -> bool:
-        return bool(self._rank_of_loss(_UNNAMED_PREFIX + application))
-
-    def describe_lost_rights(self, rights: Mapping[str, LostRight]) -> dict[str, Withdrawal]:
-        """What the ledger must say, so that a server without these rows can withdraw their rights too."""
-        named, losses = set(self.list_lost_rights()), dict[str, Withdrawal]()
-        for right, (rank, application) in sorted(rights.items()):
-            if len(named) < MAX_NAMED_RIGHTS:
-                named.add(right)
-            key = _LOST_RIGHT_PREFIX + right if right in named or application is None else _UNNAMED_PREFIX + application
-            losses[key] = max(losses.get(key, NEVER_WITHDRAWN), Withdrawal(rank, True))
-        return losses
-
-    def find_removed_fields(self, application: str, state: RowState) -> frozenset[str]:
-        """Those that somebody has removed since the database had this lost state. A field with the same name is another one."""
-        return frozenset(each for each in state.fields if self.has_withdrawn(removed_field_key(application, each), state.rank))
-
-    def _rank_of_loss(self, key: str) -> int:
-        loss = self.withdrawals.get(key, NEVER_WITHDRAWN)
-        return loss.at if loss.is_active and loss.at >= self.withdrawals.get(loss_key(""), NEVER_WITHDRAWN).at else 0
 
     def has_destroyed(self, row: RowId, state: RowState) -> bool:
         if row.table != "config" or state.row is None:
             return False
-        return self.has_withdrawn(destruction_key(row, state.identity or 0, state.updated_at, len(state.fields)), state.rank)
+        version = keys.DestroyedVersion(row.key[0], row.key[1], state.identity or 0, state.updated_at, len(state.fields))
+        return self.has_withdrawn(version, self.rank_value(state))
+
+    def find_removal(self, application: str, field: str) -> int:
+        """When somebody has last removed a field with this name, or 0."""
+        return self.withdrawals.get(keys.to_key(keys.RemovedField(application, field)), NEVER_WITHDRAWN).at
+
+    def find_removed_fields(self, application: str, fields: Iterable[str], stamp: int) -> set[str]:
+        """The fields of a row that somebody has removed since it was written. A later field with the same name is another one."""
+        return {each for each in fields if 0 < stamp <= self.find_removal(application, each)}
+
+    def find_loss(self, application: str) -> int:
+        """The rank of the newest configuration of this application that only copies have, or 0. `restore` and `discard` end it."""
+        return self._rank_of_loss(keys.LostConfigsOf(application))
+
+    def find_unknown_loss(self, row: RowId, own: Iterable[RowState] = ()) -> int:
+        """The rank of a state of this configuration that only another copy may have, or 0. `own` are this copy's lost states."""
+        rank = max(self._rank_of_loss(keys.LostConfig(row.key[0], name)) for name in (row.key[1], ""))
+        return rank if all(each.rank < rank for each in own) else 0
+
+    def has_undecided_loss(self) -> bool:
+        return any(rank >= self.generation for rank in self._list_losses(keys.LostConfigsOf).values())
+
+    def list_lost_rights(self) -> dict[str, int]:
+        """The rights that only copies have and that nobody has withdrawn, with their ranks."""
+        losses = self._list_losses(keys.LostRight)
+        return {each.right: rank for each, rank in losses.items() if not self.has_withdrawn(each.right, rank)}
+
+    def list_lost_fields(self, application: str) -> dict[str, int]:
+        """The fields that only a lost definition has and that nobody has removed, with their ranks."""
+        losses = {each.field: rank for each, rank in self._list_losses(keys.LostField).items() if each.application == application}
+        return {field: rank for field, rank in losses.items() if self.find_removal(application, field) < rank}
+
+    def has_unnamed_lost_rights(self, application: str) -> bool:
+        return bool(self._rank_of_loss(keys.LostRightsOf(application)))
+
+    def describe_losses(self, ranks: Mapping[RowId, int]) -> dict[str, Withdrawal]:
+        """What the ledger must say about these lost configurations."""
+        named, losses = set(self._list_losses(keys.LostConfig)), list[tuple[keys.Loss, int]]()
+        for row, rank in ranks.items():
+            loss = keys.LostConfig(*row.key)
+            if len(named) < MAX_NAMED_LOSSES:
+                named.add(loss)
+            losses += [(keys.LostConfigsOf(row.key[0]), rank), (loss if loss in named else keys.LostConfig(row.key[0], ""), rank)]
+        return _to_withdrawals(losses)
+
+    def describe_lost_rights(self, rights: Mapping[keys.Loss, tuple[int, str | None]]) -> dict[str, Withdrawal]:
+        """What the ledger must say, so that a server without these rows can withdraw their rights too. Each right or field has its
+        rank and its application.
+        """
+        named: set[keys.Loss] = {*map(keys.LostRight, self.list_lost_rights()), *self._list_losses(keys.LostField)}
+        losses = []
+        for loss in sorted(rights, key=keys.to_key):
+            rank, application = rights[loss]
+            if len(named) < MAX_NAMED_RIGHTS:
+                named.add(loss)
+            losses.append((loss if loss in named or application is None else keys.LostRightsOf(application), rank))
+        return _to_withdrawals(losses)
+
+    def _list_losses(self, kind: type[_L]) -> dict[_L, int]:
+        return {each: rank for each in keys.find_records(self.withdrawals, kind) if (rank := self._rank_of_loss(each))}
+
+    def _rank_of_loss(self, record: keys.Loss) -> int:
+        loss = self.withdrawals.get(keys.to_key(record), NEVER_WITHDRAWN)
+        return loss.at if loss.is_active and loss.at >= self.withdrawals.get(_END_OF_LOSSES, NEVER_WITHDRAWN).at else 0
 
 
-def loss_key(*names: str) -> str:
-    """Of an application, or of one of its configurations."""
-    return LOSS_PREFIX + "/".join(names)
+def _to_withdrawals(losses: Iterable[tuple[keys.Loss, int]]) -> dict[str, Withdrawal]:
+    """Of several ranks of one loss, the highest counts."""
+    return {keys.to_key(loss): Withdrawal(rank, True) for loss, rank in sorted(losses, key=lambda each: each[1])}
 
 
-def removed_field_key(application: str, field: str) -> str:
-    return f"removed field/{application}/{field}"
+def find_last_repair(generation: int, withdrawals: Withdrawals) -> int:
+    """`Decisions.settled`, from the fields of a ledger."""
+    return max(generation, withdrawals.get(_LAST_REPAIR, NEVER_WITHDRAWN).at)
 
 
-def end_losses(generation: int) -> dict[str, Withdrawal]:
-    """One entry ends them all, also those of which this server has not heard yet."""
-    return {loss_key(""): Withdrawal(generation, False)}
-
-
-def destruction_key(row: RowId, identity: int, updated_at: int, value_count: int) -> str:
-    """Names a destroyed version among the withdrawals. Its number does not do that, because a restore uses numbers again."""
-    return f"destroyed/{'/'.join(row.key)}/{identity}/{updated_at}/{value_count}"
-
-
-def parse_destruction_key(key: str) -> RowId | None:
-    """The configuration, or None if this is an ordinary right."""
-    kind, *parts = key.split("/")
-    return RowId("config", (parts[0], "/".join(parts[1:-3]))) if kind == "destroyed" and parts else None
-
-
-def next_generation(generation: int, times: Iterable[int]) -> int:
-    """`times` are those of the clocks, and the ranks of all lost rows."""
-    return 1 + max(generation, *times)
-
-
-def choose(known: Known, generation: int, identity: int | None = None) -> RowState | None:
+def choose(known: Known, decisions: Decisions, identity: int | None = None) -> RowState | None:
     """The state that a server serves: the newest one about which nobody has decided. With `identity`, only of this application."""
-    undecided = [each for each in known.states if each is known.mirror or each.rank >= generation]
+    undecided = [each for each in known.states if each is known.mirror or decisions.is_undecided(each)]
     return max(_of_identity(undecided, identity), key=lambda each: each.order, default=None)
 
 
-def find_newer(known: Known, generation: int, identity: int | None = None) -> RowState | None:
+def find_newer(known: Known, decisions: Decisions, identity: int | None = None) -> RowState | None:
     """The newest lost state, if a write that builds on the database's row would hide it. That still applies after `keep`."""
-    states = [each for each in known.states if each is known.mirror or each.row is not None or each.rank >= generation]
+    states = [each for each in known.states if each is known.mirror or each.row is not None or decisions.is_undecided(each)]
     newest = max(_of_identity(states, identity), key=lambda each: each.order, default=None)
     return None if newest is known.mirror else newest
 
@@ -235,7 +235,7 @@ def find_name_holder(row: RowId, known: Known, decisions: Decisions) -> int | No
     mirror = known.mirror
     if row.table != "application" or mirror is None or mirror.row is None or decisions.has_withdrawn(row_right(row), mirror.stamp):
         return None
-    newest = choose(known, decisions.generation, mirror.identity)
+    newest = choose(known, decisions, mirror.identity)
     return mirror.identity if newest is not None and newest.row is not None else None
 
 
@@ -252,7 +252,7 @@ def newer_row_error(row: RowId) -> RowNotTrusted:
 def advance(row: RowId, known: Known, found: Found, decisions: Decisions) -> Known:
     """What a server knows after it has read the row from the database."""
     current, lost = found.current, list[RowState]()
-    for each in sorted(known.states, key=lambda each: (each.order, each.rank), reverse=True):
+    for each in sorted(known.states, key=lambda each: (each.order, each.rank, each.author is not None), reverse=True):
         if current is not None and is_same(each, current):
             current = _merge(each, current)
         elif current is not None and is_replaced(row, each, found._replace(current=current)):
@@ -261,7 +261,10 @@ def advance(row: RowId, known: Known, found: Found, decisions: Decisions) -> Kno
                 stamp = max(current.stamp, each.stamp + 1)
                 current = current._replace(identity=identity, stamp=stamp, rank=max(current.rank, stamp))
         elif each.key not in found.archived and not any(each.order == other.order for other in lost):
-            lost.append(each._replace(is_lost=True))
+            # A repair ends the losses that the ledger names. A value that it has not written back is named again, with this rank.
+            is_waiting = each.row is not None and row.table != "mapping" and decisions.is_undecided(each)
+            is_waiting &= each.identity == found.owner or row.table == "unit_credential"
+            lost.append(each._replace(is_lost=True, rank=max(each.rank, decisions.settled) if is_waiting else each.rank))
     return erase(row, Known(current, tuple(lost), found.owner), decisions)
 
 
@@ -311,7 +314,7 @@ def _is_void(row: RowId, state: RowState, decisions: Decisions) -> bool:
     if row.table == "application":
         return state.row is not None and decisions.has_withdrawn(identity_right(row, state.identity or 0), state.stamp)
     if row.table == "mapping":  # nobody writes it back
-        return state.rank < decisions.generation_of(row.table)
+        return state.rank < decisions.settled
     rights = [] if row.table == "config" else [row_right(row)]
     if row.table == "unit_credential" and state.row is not None:
         rights.append(source_right(row_right(row), state.row.columns))

@@ -1,6 +1,7 @@
 """Decides what a rollback or an undelete does with each configuration or mapping."""
 
 from collections.abc import Collection, Mapping, Sequence
+from types import MappingProxyType
 from typing import NamedTuple, TypeGuard
 
 import msgspec
@@ -12,6 +13,7 @@ from ssod.core.history import WHY_VERSION_IS_GONE, Action, ChangeRecord, StepAct
 from ssod.errors import VersionConflict
 
 GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
+LOST_IN_RESTORE = "the restore of the database has lost some of its changes, so nobody knows its version at that time"
 PENDING_STAYS = "it is a pending value, which its target may have: activate or discard it"
 TARGET_STAYS = "this does not change the target back. If the target has the newer password, set the old one there, or undo this"
 
@@ -20,7 +22,7 @@ class Target(NamedTuple):
     """The `version` that an entry must get back, or 0 if it must not exist. With `written_before`, the version is the right one
     only if it is older than this time. `expected` is the current version on which the choice depends. `was_restored`
     means that the last change has brought back this version, which may have expired by that. With `spares_pending`, no pending
-    value changes.
+    value changes. `period` is when the version was written, if that is known, and the time to which the entry goes back.
     """
 
     name: str
@@ -31,16 +33,21 @@ class Target(NamedTuple):
     expected: int | None = None
     was_restored: bool = False
     spares_pending: bool = False
+    period: tuple[int | None, int] = (None, 0)
 
 
 class ChangesSince(NamedTuple):
-    """The changes of an entry after a time. `action_before` and `version_before` are from its last change up to that time."""
+    """The changes of an entry after a time. The fields with `before` are from its last change up to that time. If a repair has
+    written one of them back, `records` has all changes of the entry.
+    """
 
     first: ChangeRecord
     last: ChangeRecord
     action_before: Action | None
     version_before: int | None
     has_change_by_own_user: bool
+    time_before: int | None = None
+    records: Sequence[ChangeRecord] = ()
 
 
 class Candidate(NamedTuple):
@@ -57,17 +64,20 @@ class Candidate(NamedTuple):
 
 
 class Destination(NamedTuple):
-    """The application into which versions come back. `accepts_earlier` allows those of an earlier application with its name."""
+    """The application into which versions come back. `accepts_earlier` allows those of an earlier application with its name.
+    `removed_at` says when a field was removed that had the name of one of its `fields`.
+    """
 
     type: str
     created_at: int
     fields: Collection[str]
     accepts_earlier: bool
     keeps_deleted: bool
+    removed_at: Mapping[str, int] = MappingProxyType({})
 
 
 class Step(NamedTuple):
-    """`content` is what to write. `left_out` are the old values whose fields the application no longer has."""
+    """`content` is what to write. `left_out` are the old values whose fields were removed."""
 
     name: str
     action: StepAction
@@ -84,16 +94,37 @@ class Step(NamedTuple):
         return self.action not in {"none", "skip"}
 
 
+def find_repaired_version(records: Sequence[ChangeRecord], time: int) -> int | None:
+    """The version that an entry had at this time, or 0 if it did not exist. `records` are all its changes, in the database's order.
+
+    A repair writes back only the last lost version that each server had. So the result is None if the next change came back, and
+    does not follow the one before it.
+    """
+    changes = sorted(records, key=lambda each: (each.made_at, each.at))
+    before = next((each for each in reversed(changes) if each.made_at <= time), None)
+    after = next((each for each in changes if each.made_at > time), None)
+    oldest = records[0].replaced or 0  # its own record has expired
+    if after is not None and after.origin is not None and after.origin.version != (before.first_version if before else oldest) + 1:
+        return None
+    return oldest if before is None else 0 if before.action == "delete" else before.version
+
+
 def target_at_time(changes: ChangesSince, time: int) -> Target:
     """The version that the entry had at this time."""
     first, last = changes.first, changes.last
     version = first.replaced or 0
     if changes.has_change_by_own_user:
         return Target(first.name, version, "its own user has changed it since")
+    if changes.records:
+        found = find_repaired_version(changes.records, time)
+        written_at = min((each.made_at for each in changes.records if each.version == found), default=None)
+        problem, was_restored = LOST_IN_RESTORE if found is None else None, last.restored == found
+        return Target(first.name, found or 0, problem, was_restored=was_restored, spares_pending=True, period=(written_at, time))
     if version:
         is_certain = changes.version_before == version and changes.action_before != "delete"
         written_before, was_restored = None if is_certain else time, last.restored == version
-        return Target(first.name, version, written_before=written_before, was_restored=was_restored, spares_pending=True)
+        period = changes.time_before if is_certain else None, time
+        return Target(first.name, version, None, written_before, was_restored=was_restored, spares_pending=True, period=period)
     is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
     return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
 
@@ -150,7 +181,7 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
         return step._replace(action="skip", problem=f"version {target.version} {why}")
     if problem := _why_not_restorable(target, old, destination) or _why_pending_stays(target, old, current):
         return step._replace(action="skip", problem=problem)
-    content = _content_to_write(old, current, destination, is_disabled_by_user=target.is_disabled_by_user)
+    content = _content_to_write(old, current, destination, target)
     fields = changed_names(current.values if current else {}, content.values)
     warning = TARGET_STAYS if stored.has_changed_target and fields else None
     fields += (
@@ -174,12 +205,15 @@ def _plan_deletion(step: Step, current: VersionContent | None, destination: Dest
 
 
 def _content_to_write(
-    old: VersionContent, current: VersionContent | None, destination: Destination, *, is_disabled_by_user: bool
+    old: VersionContent, current: VersionContent | None, destination: Destination, target: Target
 ) -> VersionContent:
     attributes = dict(old.attributes)
     if "disabled_by_user" in attributes:  # only its user may enable a mapping again
-        attributes["disabled_by_user"] = is_disabled_by_user or (current or old).attributes["disabled_by_user"]
-    values = {field: value for field, value in old.values.items() if field in destination.fields}
+        attributes["disabled_by_user"] = target.is_disabled_by_user or (current or old).attributes["disabled_by_user"]
+    # After a restore, a version can have the value of a field that was removed before that time. It did not count then.
+    written_at, time = target.period
+    removed = {field for field, at in destination.removed_at.items() if (written_at or old.updated_at) <= at <= time}
+    values = {field: value for field, value in old.values.items() if field in destination.fields and field not in removed}
     dates = {field: each for field, each in old.dates.items() if field in values}
     return msgspec.structs.replace(old, attributes=attributes, values=values, dates=dates)
 

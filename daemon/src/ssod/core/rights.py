@@ -28,10 +28,10 @@ class Withdrawal(NamedTuple):
 Withdrawals = Mapping[str, Withdrawal]
 NEVER_WITHDRAWN = Withdrawal(0, False)
 
-HINT_REJECTED_ROWS = (
-    "after a restore, run `ssoctl database repair --newer-rows restore` on the master; otherwise see `ssoctl rights check` and"
-    " docs/operations/signed-rights.md"
-)
+ROLLED_BACK_RUNBOOK = "docs/runbooks/rolled-back.md"
+# A server has signed such a row, so somebody has put it back. A restore does that.
+PUT_BACK_CAUSES: frozenset[Cause] = frozenset({"withdrawn", "outdated"})
+LOST_CHANGES = f"changes of values or rights: see {ROLLED_BACK_RUNBOOK}"
 
 CAUSE_DESCRIPTIONS: dict[Cause, str] = {
     "unsigned": "no SSO server has signed it",
@@ -108,15 +108,20 @@ def merge_withdrawals(ours: dict[str, Withdrawal], theirs: Withdrawals) -> dict[
     return ours | new if new else ours
 
 
+def _runbook_for(causes: Collection[Cause]) -> str:
+    return ROLLED_BACK_RUNBOOK if PUT_BACK_CAUSES.issuperset(causes) else "`ssoctl rights check` and docs/runbooks/rows-rejected.md"
+
+
 def rejected_row_error(row: RowId, cause: Cause) -> RowNotTrusted:
-    return RowNotTrusted(
-        f"{row} is refused: {CAUSE_DESCRIPTIONS[cause]}", next_step=f"write all of it again, or delete it; {HINT_REJECTED_ROWS}"
-    )
+    next_step = f"write all of it again, or delete it; see {_runbook_for([cause])}"
+    return RowNotTrusted(f"{row} is refused: {CAUSE_DESCRIPTIONS[cause]}", next_step=next_step)
 
 
-def describe_rejected_rows(rows: Collection[RowId]) -> str | None:
+def describe_rejected_rows(rows: Mapping[RowId, Cause]) -> str | None:
     """Everybody may read the status, so this names only tables."""
     if not rows:
         return None
     tables = ", ".join(f"{count} in {table}" for table, count in sorted(Counter(row.table for row in rows).items()))
-    return f"the SSO database has rows that were changed outside the SSO servers, or put back ({tables}): {HINT_REJECTED_ROWS}"
+    if PUT_BACK_CAUSES.issuperset(rows.values()):
+        return f"the SSO database has lost changes of values or rights ({tables}): see {ROLLED_BACK_RUNBOOK}"
+    return f"the SSO database has rows that were changed outside the SSO servers ({tables}): see {_runbook_for(rows.values())}"

@@ -5,7 +5,7 @@ whenever the servers answer, and however often it runs.
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from ssod.core.history import HistoryLimits
+from ssod.core.history import UNKNOWN_AUTHOR, Author, HistoryLimits, Origin
 from ssod.core.newest import Decisions, Known, RowState
 from ssod.core.rights import RowId, row_right
 
@@ -67,6 +67,11 @@ def plan_application(row: RowId, known: Known, decisions: Decisions) -> RowPlan:
 
 def _of(states: Sequence[RowState], identity: int | None) -> tuple[RowState, ...]:
     return tuple(each for each in states if each.identity == identity)
+
+
+def find_author(state: RowState) -> Author:
+    """For the record of a state that comes back. The copy of an earlier release has no author, and neither has a grant."""
+    return state.author or UNKNOWN_AUTHOR._replace(origin=Origin(state.record.version, state.stamp))
 
 
 def choose_version(own: int, highest: int, room: int) -> int:

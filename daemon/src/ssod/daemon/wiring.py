@@ -128,7 +128,7 @@ class Services:
         self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 
         self.copy_follower, self.offline = CopyFollower(context, copy, CopySource(database)), OfflineService(context, copy)
-        self.lender, self.copy_offers = KeyringLender(context, copy), CopyOffers(copy)
+        self.lender, self.copy_offers = KeyringLender(context, copy), CopyOffers(copy, context.node.rights)
         self.row_confirmer = RowConfirmer(context, copy)
         self.pending = PendingService(context, self.encryption, CopyCheck(context, self.row_confirmer, self.snapshots.monitor))
         write_back = WriteBackService(context, self.copy_offers, WriteBackRepository(database))

@@ -120,7 +120,8 @@ def open_entry(
         dates={field: each for field, each in notes.dates.items() if field in values},
         pending=notes.pending and replace(notes.pending, claim=None),
     )
-    return OpenedEntry(plaintexts, None if cause else content, cause is not None, content)
+    counted = replace(content, values={field: values[field] for field in signer.omit_removed_fields(table, *entry)})
+    return OpenedEntry(plaintexts, None if cause else counted, cause is not None, content)
 
 
 def entry_not_found_error(kind: EntryKind, application: str, name: str) -> NotFound:

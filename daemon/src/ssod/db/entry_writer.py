@@ -15,7 +15,7 @@ from sqlalchemy import func, select
 from ssod.core.config_notes import NO_NOTES, ConfigNotes, plan_notes
 from ssod.core.field_dates import Dates, date_changes
 from ssod.core.generation import GenerationRule
-from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
+from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, Origin, diff_fields
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.core.newest import Record, RowState, SignedRow, newer_row_error
 from ssod.core.pending import TARGET_CHANGE
@@ -165,14 +165,14 @@ def _add_write(
     options, context = write.options, write.context
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
     old = open_entry(signer, kind, application, stored, write.plaintexts) if stored else OpenedEntry({}, None, False)
-    kept: dict[str, bytes] = {}
+    present, kept = signer.omit_removed_fields(table, *stored) if stored else {}, dict[str, bytes]()
     if stored is not None and options.builds_on_stored:
         if old.is_rejected:
             signer.require(table, stored.row, stored.envelopes)
-        if filled := stored.envelopes.keys() & options.generate.keys():
+        if filled := present.keys() & options.generate.keys():
             write = replace(write, envelopes={name: each for name, each in write.envelopes.items() if name not in filled})
         wanted = {each.name for each in application.fields}.difference(options.remove, write.envelopes) if options.merge else filled
-        kept = {name: each for name, each in stored.envelopes.items() if name in wanted}
+        kept = {name: each for name, each in present.items() if name in wanted}
 
     key = dict(zip(table.key_columns, (write.application, write.name), strict=True))
     plaintexts = {**old.plaintexts, **signer.decrypt_values(table, key, write.envelopes, write.plaintexts)}
@@ -181,7 +181,7 @@ def _add_write(
         # A value that cannot be decrypted is compared as a ciphertext.
         before, after = (
             {name: plaintexts.get((name, each), each) for name, each in envelopes.items()}
-            for envelopes in (stored.envelopes, {**kept, **write.envelopes})
+            for envelopes in (present, {**kept, **write.envelopes})
         )
         changes = diff_fields(before, after)
         attributes = [name for name in table.signed_columns if stored.row[name] != write.attributes.get(name)]
@@ -223,7 +223,8 @@ def _add_write(
     state = None
     if kind == "config":
         record = Record(version, history.last_time)
-        state = signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record)
+        author = context.author._replace(origin=context.author.origin or Origin(*record))
+        state = signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record, author)
     values = value_table(kind)
     for name, envelope in write.envelopes.items():
         rows.put(values, {**key, "field": name, "key_id": context.key_id, "envelope": envelope})

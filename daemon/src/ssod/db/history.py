@@ -5,6 +5,7 @@ gets its version number here. The transaction must have locked the environment, 
 import copy
 import itertools
 import os
+import re
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
@@ -12,7 +13,16 @@ from sqlalchemy import ColumnElement, Connection, Row, false, or_, select, text
 
 from ssod.core.clock_watch import next_history_time
 from ssod.core.crypto.old_version import VersionContent, old_version_place, seal_old_version
-from ssod.core.history import Action, Author, ChangeRecord, EntryKind, limits_for, number_of_current_version, oldest_kept_version
+from ssod.core.history import (
+    Action,
+    Author,
+    ChangeRecord,
+    EntryKind,
+    Origin,
+    limits_for,
+    number_of_current_version,
+    oldest_kept_version,
+)
 from ssod.core.namesakes import BEGINNING_ACTIONS, END_OF_TIME, Periods, find_periods
 from ssod.db import schema as t
 from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
@@ -28,6 +38,10 @@ EntryKey = tuple[str, str]
 _FIELD_SEPARATOR = "\n"
 # A removed field has this prefix in a record. People cannot choose such names.
 _REMOVED_PREFIX = "-"
+# The origin of a record is stored as its first field, so that earlier releases can use the same table. No field has such a name.
+_ORIGIN = "(written back: version {} of {})"
+_ORIGIN_PATTERN = re.compile(r"\(written back: version ([0-9]{1,10}) of ([0-9]{1,17})\)")
+IS_WRITTEN_BACK = t.history.c.fields.startswith(_ORIGIN.partition("{")[0])
 # After the limits were lowered, each entry may have many versions too much. A transaction removes about this many of them at most,
 # and leaves the others to the master (history/expiry.py).
 MAX_TRIMMED_VERSIONS = 10_000
@@ -112,8 +126,9 @@ def delete_old_versions(rows: RowChanges, application: str, kind: EntryKind, nam
 
 def record_to_row(record: ChangeRecord) -> dict[str, Any]:
     row = record._asdict()
-    removed = row.pop("removed")
-    row["fields"] = _FIELD_SEPARATOR.join(_REMOVED_PREFIX + each if each in removed else each for each in record.fields)
+    removed, origin = row.pop("removed"), row.pop("origin")
+    names = [_REMOVED_PREFIX + each if each in removed else each for each in record.fields]
+    row["fields"] = _FIELD_SEPARATOR.join(names if origin is None else [_ORIGIN.format(*origin), *names])
     return row
 
 
@@ -124,10 +139,13 @@ def split_fields(stored: str) -> list[str]:
 
 def record_from_row(row: Row[Any]) -> ChangeRecord:
     names = split_fields(row.fields)
+    if origin := _ORIGIN_PATTERN.match(row.fields or ""):
+        del names[0]
     return ChangeRecord(
-        **{name: getattr(row, name) for name in ChangeRecord._fields if name not in {"fields", "removed"}},
+        **{name: getattr(row, name) for name in ChangeRecord._fields if name not in {"fields", "removed", "origin"}},
         fields=tuple(each.removeprefix(_REMOVED_PREFIX) for each in names),
         removed=tuple(each.removeprefix(_REMOVED_PREFIX) for each in names if each.startswith(_REMOVED_PREFIX)),
+        origin=origin and Origin(*map(int, origin.groups())),
     )
 
 
@@ -198,6 +216,7 @@ class HistoryWriter:
             server=self._author.server,
             fields=tuple(change.fields),
             removed=tuple(change.removed),
+            origin=self._author.origin,
         )
         self.rows.insert(t.history, record_to_row(record))
 

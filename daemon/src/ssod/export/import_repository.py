@@ -102,7 +102,7 @@ def _read_with_values(
         # A server may have written the row between the two statements.
         if is_doubtful and (again := read_row_with_values(connection, table, row_id.key)):
             signer.require(table, *again)
-        yield row._mapping, values[row_id]
+        yield row._mapping, signer.omit_removed_fields(table, row._mapping, values[row_id])
 
 
 def application_mapping_from_row(row: Columns, envelopes: dict[str, bytes]) -> MappingWithApplication:

@@ -3,12 +3,15 @@
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
-from ssod.core.newest import MAPPINGS_GENERATION_KEY, NewerRowsChoice, end_losses, next_generation
+from ssod.core.newest import NewerRowsChoice
 from ssod.core.rights import Withdrawal
+from ssod.core.withdrawal_keys import EndOfLosses, LastRepair, to_key
 from ssod.db.clock import to_microseconds
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
@@ -16,6 +19,7 @@ from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.repair_repository import RepairPlan, RepairRepository
 from ssod.local_copy.write_back import WriteBackService
+from ssod.local_copy.write_back_repository import describe_row
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
 from ssod.schemas.local_copy import NewerRows
@@ -99,13 +103,13 @@ class RepairService(ServiceBase):
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable or newer_rows in {"restore", "discard"}:
             node.require_master()
-        newer, rows = await self._write_back(permit, newer_rows, dry_run=dry_run)
+        newer, rows, is_accepting = await self._write_back(permit, newer_rows, dry_run=dry_run)
         if not dry_run:
             await self._accept_restore()
         lost = [each for each in node.view.lost_changes.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [*(each for each in repairable if each not in lost), *rows]
         has_changed_rows = bool(newer.rows or newer.older or (newer.destroyed if newer_rows == "restore" else newer.skipped))
-        has_changed = bool(repaired) or (has_changed_rows and newer_rows in {"restore", "discard"})
+        has_changed = bool(repaired) or is_accepting or (has_changed_rows and newer_rows in {"restore", "discard"})
         return RepairResult(has_changed, repaired, lost, node.view.lost_changes.missing_key_ids(node.keyring), newer)
 
     async def activate_and_repair(
@@ -123,35 +127,43 @@ class RepairService(ServiceBase):
             await self._accept_restore()
         return changed or bool(repairable), replies
 
-    async def _write_back(self, permit: Permit, choice: NewerRowsChoice | None, *, dry_run: bool) -> tuple[NewerRows, list[str]]:
-        """Repair the environment and the rights. Returns what the local copies have, and a phrase for each repaired row."""
+    async def _write_back(
+        self, permit: Permit, choice: NewerRowsChoice | None, *, dry_run: bool
+    ) -> tuple[NewerRows, list[str], bool]:
+        """Repair the environment and the rights. Returns what the local copies have, a phrase for each repaired row, and whether
+        the servers accept older rows afterwards.
+        """
         node = self._node
         has_losses = bool(node.view.lost_changes.repairable_losses(node.keyring))
         is_restoring = choice == "restore" and not dry_run
         if is_restoring and has_losses:
             await self._write_back_losses(permit)
         highest_rank: int | None = 0
-        newer, rows = NewerRows(), []
+        newer, rows, is_accepting = NewerRows(), [], False
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
         if has_rights and node.settings.may_become_master:
-            # Before the generation rises, so that no program gets an older row that a copy can replace.
+            # Before the servers accept the database, so that no program gets an older row that a copy can replace.
             newer, highest_rank = await self._copies.run(permit, dry_run=not is_restoring)
         if has_rights:
-            older = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
+            refused = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
+            # The servers have listed their outdated applications and entries, if this one may ask them.
+            unlisted = [row for row in refused if not node.settings.may_become_master or row.table in {"server", "unit_credential"}]
+            newer = replace(
+                newer, outdated=[*newer.outdated, *(each for each in map(describe_row, unlisted) if each not in newer.rows)]
+            )
             rows = await self._repair_rights(permit, dry_run=dry_run)
             if choice in {"keep", "discard"}:
                 highest_rank = highest_rank or 0
-            if highest_rank is not None and (choice is not None or self._may_go_back(newer, has_older_rows=bool(older))):
-                rows += [f"{row} as the current version" for row in older if choice != "restore" or not newer.rows]
+            if highest_rank is not None and (choice is not None or self._may_go_back(newer, has_older_rows=bool(refused))):
+                is_accepting = bool(refused or newer.outdated)
                 if not dry_run:
-                    is_none_kept = node.settings.may_become_master and not (newer.needs_decision or newer.silent_servers)
-                    await self._raise_generation(highest_rank, None if choice == "keep" and is_none_kept else choice, newer)
+                    await self._settle(permit, highest_rank, choice, newer)
         if has_losses and not dry_run and not is_restoring:
             await self._write_back_losses(permit)
         if (has_losses or has_rights) and not dry_run:
             await self._policy.reload()
             await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
-        return newer, rows
+        return newer, rows, is_accepting
 
     def _may_go_back(self, newer: NewerRows, *, has_older_rows: bool) -> bool:
         """Without a decision, the servers accept older rows only if no copy has a newer one. A copy that nobody could ask may have
@@ -169,22 +181,21 @@ class RepairService(ServiceBase):
         withdrawn = await self._executor(self._rights.repair, self._node.clock.now().utc, dry_run=dry_run)
         return list(map(_describe_withdrawal, withdrawn))
 
-    async def _raise_generation(self, highest_rank: int, choice: NewerRowsChoice | None, newer: NewerRows) -> None:
-        """Make all servers and readers accept the database's rows. One of them may have seen a newer row, so do this even if this
-        server has noticed nothing.
+    async def _settle(self, permit: Permit, highest_rank: int, choice: NewerRowsChoice | None, newer: NewerRows) -> None:
+        """Make all servers accept the database's rows, except where a copy has a newer value. `keep` and `discard` give up those
+        values too, and those of the clients. A server may have seen a newer row, so do this even if this one has noticed nothing.
         """
-        times = highest_rank, to_microseconds(self._node.utc_now()), await self._executor(self._repository.read_time)
-        ledger = self._node.ledger
-        generation = next_generation(ledger.repairs, times)
-        standbys, ended = {name for name, each in self._node.view.enrolled.items() if each.may_become_master}, {}
-        if choice in {None, "restore"} and self._copy.is_kept and standbys.intersection(newer.silent_servers):
-            # Such a copy may have later configurations than all others. Nobody has decided to give them up.
-            ended[MAPPINGS_GENERATION_KEY] = Withdrawal(generation, False)
-            generation = next_generation(self._node.rights.decisions.generation, [highest_rank])
-        if choice != "keep" and self._copy.is_kept:
-            ended |= end_losses(generation)
-        discards = generation if choice == "discard" else 0
-        await self._ledger_sync.publish(Ledger(ledger.environment, withdrawals=ended, repairs=generation, discards=discards))
+        node = self._node
+        for each in newer.outdated:  # afterwards, no server knows of them
+            permit.audit("accept older row", each)
+        clocks = to_microseconds(node.utc_now()), await self._executor(self._repository.read_time)
+        time = 1 + max(node.rights.decisions.settled, highest_rank, *clocks)
+        may_keep_rows = choice == "keep" and (newer.needs_decision or newer.silent_servers or not node.settings.may_become_master)
+        records = {to_key(LastRepair()): Withdrawal(time, False)}
+        if not may_keep_rows:
+            records[to_key(EndOfLosses())] = Withdrawal(time, False)
+        generation, discards = time * (choice in {"keep", "discard"}), time * (choice == "discard")
+        await self._ledger_sync.publish(Ledger(node.ledger.environment, withdrawals=records, repairs=generation, discards=discards))
 
     async def _write_back_losses(self, permit: Permit) -> None:
         node = self._node

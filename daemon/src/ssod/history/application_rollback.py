@@ -14,7 +14,7 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
 from ssod.core.newest import newer_row_error
-from ssod.core.restore import GAP_IN_HISTORY, target_at_time, target_of_undelete
+from ssod.core.restore import GAP_IN_HISTORY, LOST_IN_RESTORE, find_repaired_version, target_at_time, target_of_undelete
 from ssod.core.rights import RowId
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, UnitCredential
@@ -45,12 +45,15 @@ class RollbackPage(NamedTuple):
 
 
 class _Goal(NamedTuple):
-    """`definition` is None if the present one is right. `grants` are those that changes of the definition have deleted."""
+    """`definition` is None if the present one is right. `grants` are those that changes of the definition have deleted.
+    With `is_lost`, nobody knows the definition of that time, so the present one stays.
+    """
 
     time: int
     definition: Application | None
     grants: list[UnitCredential]
     is_undelete: bool
+    is_lost: bool = False
 
 
 class ApplicationRollback(ServiceBase):
@@ -101,6 +104,12 @@ class ApplicationRollback(ServiceBase):
     async def _goal_at(self, name: str, stored: Application | None, records: Sequence[ChangeRecord], time: int) -> _Goal:
         later = [each for each in records if each.at > time]
         version = later[0].replaced if later else None
+        # The moment just before a record means the database's own state. It brings back an application that a repair has replaced.
+        if any(each.origin for each in later) and later[0].at != time + 1:
+            _refuse_if_written_back(later)
+            version, later = find_repaired_version(records, time), [each for each in later if each.made_at > time]
+            if version is None or (stored is not None and not stored.deleting and version == stored.version):
+                return _Goal(time, None, [], False, is_lost=version is None)
         if version == 0 or (version is None and (stored is None or stored.visible_to_callers is None)):
             raise RollbackRefused(
                 f"application {name} did not exist at {format_precise_timestamp(from_microseconds(time))}",
@@ -108,9 +117,10 @@ class ApplicationRollback(ServiceBase):
             )
         if version is None:
             return _Goal(time, None, [], False)
-        old = await self._executor(self._repository.read_definitions, name, {each.replaced for each in later if each.replaced})
+        versions = {version, *(each.replaced for each in later if each.replaced)}
+        old = await self._executor(self._repository.read_definitions, name, versions)
         if version not in old:
-            if stored is not None and later[-1].restored == version and later[-1].version == stored.version:
+            if stored is not None and records[-1].restored == version and records[-1].version == stored.version:
                 return _Goal(time, None, [], False)
             raise RollbackRefused(
                 f"the definition that application {name} had at that time has expired, or is unreadable",
@@ -162,7 +172,7 @@ class ApplicationRollback(ServiceBase):
         is_replaced = stored is not None and (stored.created_at, stored.type) != (application.created_at, application.type)
         grants = await self._plan_grants(application, goal, is_replaced=dry_run and is_replaced)
         changes += await self._apply_grants(permit, grants, dry_run=dry_run)
-        problems = grants.problems
+        problems = [f"the definition: {LOST_IN_RESTORE}"] * goal.is_lost + grants.problems
         kind = _kind_of_entries(application)
         if not goal.is_undelete:
             gaps = await self._executor(self._repository.list_unrecorded_changes, name, kind, goal.time, MAX_LISTED_GAPS)
@@ -220,6 +230,16 @@ class ApplicationRollback(ServiceBase):
             last = entries[-1].step.name
         return RollbackPage(
             [], [], [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
+        )
+
+
+def _refuse_if_written_back(records: Sequence[ChangeRecord]) -> None:
+    """The history of an application that a repair has brought back as a whole begins with that repair."""
+    if returned := next((each for each in reversed(records) if each.origin is not None and each.action != "change"), None):
+        raise RollbackRefused(
+            f"the restore of the database has lost application {returned.name}, so nobody knows its state before the repair",
+            next_step=f"choose a time after {format_precise_timestamp(from_microseconds(returned.at))}, or roll back single"
+            " configurations",
         )
 
 

@@ -19,9 +19,10 @@ from ssod.core.history import (
 )
 from ssod.core.limits import MAX_HISTORY_VERSIONS
 from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_versions
-from ssod.core.newest import Known, choose, destruction_key, newer_row_error
+from ssod.core.newest import Known, choose, newer_row_error
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
+from ssod.core.withdrawal_keys import DestroyedVersion, to_key
 from ssod.db import schema as t
 from ssod.db.applications import parse_application, read_live_application
 from ssod.db.bulk import delete_and_return
@@ -49,6 +50,10 @@ class Entry(NamedTuple):
     @property
     def key(self) -> EntryKey:
         return self.application, self.name
+
+    def name_version(self, content: VersionContent) -> DestroyedVersion:
+        """What the ledger has if somebody has destroyed this version."""
+        return DestroyedVersion(*self.key, content.created_at, content.updated_at, len(content.values))
 
     def in_table(self, table: Table) -> ColumnElement[bool]:
         return (table.c.application == self.application) & (table.c.kind == self.kind) & (table.c.name == self.name)
@@ -81,8 +86,7 @@ def is_destroyed(connection: SigningConnection, entry: Entry, content: VersionCo
     """Whether a restore has brought back this old version, which somebody has destroyed."""
     if entry.kind != "config" or content is None:
         return False
-    key = destruction_key(RowId(entry.kind, entry.key), content.created_at, content.updated_at, len(content.values))
-    return connection.signer.decisions.has_withdrawn(key, connection.signer.decisions.discarded_before)
+    return connection.signer.decisions.has_withdrawn(entry.name_version(content), connection.signer.decisions.discarded_before)
 
 
 def read_old_definition(connection: SigningConnection, name: str, version: int) -> OldDefinition | None:
@@ -197,7 +201,7 @@ class HistoryRepository(Repository):
             return
         known = signer.lost_rows.find(None, ENTRY_TABLES[entry.kind], {row: 0}).get(row, Known())
         generation, unknown = signer.decisions.generation, signer.decisions.find_unknown_loss(row, known.lost)
-        served = choose(known, generation, application.identity)
+        served = choose(known, signer.decisions, application.identity)
         is_kept = bool(unknown) or any(each.row is not None and each.identity == application.identity for each in known.lost)
         if (served is not None and served is not known.mirror) or unknown >= generation or (even_if_decided and is_kept):
             raise newer_row_error(row)
@@ -224,13 +228,12 @@ class HistoryRepository(Repository):
 
 def _withdraw_versions(connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int]) -> None:
     """Tell the ledger, so that the local copies erase these versions too, and no restore brings them back."""
-    signer, row = connection.signer, RowId(entry.kind, entry.key)
+    signer = connection.signer
     signer.use_database_clock(read_database_microseconds(connection) / 1_000_000)
     destroyed, kept = set[str](), set[str]()
     for number, content in read_all_versions(connection, application, entry):
         if content is not None:
-            key = destruction_key(row, content.created_at, content.updated_at, len(content.values))
-            (destroyed if number in versions else kept).add(key)
+            (destroyed if number in versions else kept).add(to_key(entry.name_version(content)))
     # The time must not be before the rank of a version, and the last change of the entry is after all of them.
     changed_at = connection.scalar(select(func.max(_H.at + 0)).where(entry.in_table(t.history))) or 0
     signer.withdraw(destroyed - kept, max(changed_at, signer.decisions.generation))

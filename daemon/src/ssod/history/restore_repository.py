@@ -4,6 +4,7 @@ import os
 from collections.abc import Collection, Sequence
 from datetime import datetime
 from functools import partial
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, case, exists, func, select
@@ -38,7 +39,7 @@ from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries, take_batch
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
 from ssod.db.grant_writer import grant_from_row
-from ssod.db.history import is_in_periods, read_newest_versions, read_periods, record_from_row
+from ssod.db.history import IS_WRITTEN_BACK, is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
@@ -48,6 +49,7 @@ from ssod.history.repository import Entry, OldDefinition, is_destroyed, open_ver
 from ssod.mappings.repository import read_account_owners, release_accounts
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
+_AT = attrgetter("at")
 
 
 class RestorePlan(NamedTuple):
@@ -77,13 +79,20 @@ def _read_changes_since(
     is_same_certificate = _H.name.startswith("certificate:") & (func.lower(_H.caller) == func.lower(_H.name))
     by_own_user = func.max(case(((_H.caller == _H.name) | is_same_certificate, 1), else_=0))
     changes = _changes_after(connection, application, kind, time) & _H.replaced.is_not(None)
-    query = select(_H.name, func.min(_H.at), func.max(_H.at), last_before("action"), last_before("version"), by_own_user)
+    before, is_repaired = [last_before(each) for each in ("action", "version", "at")], func.max(case((IS_WRITTEN_BACK, 1), else_=0))
+    query: Any = select(_H.name, func.min(_H.at), func.max(_H.at), *before, by_own_user, is_repaired.label("is_repaired"))
     entries = connection.execute(query.where(changes, names).group_by(_H.name).order_by(_H.name).limit(limit)).all()
     rows = connection.execute(select(t.history).where(_H.at.in_({at for each in entries for at in each[1:3]})))
     records = {(row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)}
+    repaired: dict[str, list[ChangeRecord]] = {each.name: [] for each in entries if each.is_repaired}
+    if repaired:
+        own = select(t.history).filter_by(application=application, kind=kind).where(_H.replaced.is_not(None))
+        own = own.where(is_in_periods(read_periods(connection, application, time)))
+        for record in sorted(map(record_from_row, connection.execute(where_any_of(connection, own, _H.name, repaired))), key=_AT):
+            repaired[record.name].append(record)
     return [
-        ChangesSince(records[name, first], records[name, last], action, version, bool(is_own))
-        for name, first, last, action, version, is_own in entries
+        ChangesSince(records[name, first], records[name, last], action, version, bool(is_own), at, repaired.get(name, ()))
+        for name, first, last, action, version, at, is_own, _unused in entries
         if (name, first) in records  # it may have expired between the two statements
     ]
 
@@ -101,8 +110,8 @@ class RestoreRepository(Repository):
         """Returns `first_changes` and `signed_later` of GrantFacts."""
         with self._database.read_only_connection() as connection:
             changes = _changes_after(connection, application, "application", time) & (_H.name != application)
-            rows = connection.execute(select(t.history).where(changes).order_by(_H.at.desc()))
-            first_changes = {row.name: record_from_row(row) for row in rows}
+            records = map(record_from_row, connection.execute(select(t.history).where(changes).order_by(_H.at.desc())))
+            first_changes = {each.name: each for each in records if each.made_at > time}
             grants = connection.execute(select(t.unit_credential).filter_by(application=application)).mappings()
             signatures = {grant_from_row(row).name: connection.signer.inspect(UNIT_GRANTS, row).signature for row in grants}
         return first_changes, {name for name, each in signatures.items() if each is not None and each.signed_at > time}
@@ -152,7 +161,8 @@ class RestoreRepository(Repository):
             {each.name for each in application.fields},
             min(application.history.versions, application.history.days) > 0,
         )
-        destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted)
+        removed_at = {each: at for each in fields if (at := self._database.rights.decisions.find_removal(application.name, each))}
+        destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted, removed_at)
         with index_scan_transaction(self._database) as connection:
             # A dry run has not deleted the other application that has the name now.
             stored = connection.execute(select(t.application.c.created_at).filter_by(name=application.name)).one_or_none()

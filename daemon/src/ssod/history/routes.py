@@ -250,7 +250,7 @@ def _parse(text: str | None, name: str, kind: Any, refusal: type[SsodError] = Ma
 
 def _change_answer(record: ChangeRecord) -> schemas.RecordedChange:
     return schemas.RecordedChange(
-        time=format_precise_timestamp(from_microseconds(record.at)),
+        time=format_precise_timestamp(from_microseconds(record.made_at)),
         application=record.application,
         kind=record.kind,
         name=record.name,
@@ -261,6 +261,8 @@ def _change_answer(record: ChangeRecord) -> schemas.RecordedChange:
         server=record.server,
         fields=list(record.fields),
         removed=list(record.removed),
+        written_back_at=record.origin and format_precise_timestamp(from_microseconds(record.at)),
+        former_version=record.first_version if record.first_version != record.version else None,
     )
 
 

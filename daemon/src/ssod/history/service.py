@@ -13,7 +13,7 @@ from ssod.common.replanner import Replanner
 from ssod.core.access import normalize_principal
 from ssod.core.config_notes import ConfigNotes
 from ssod.core.crypto.old_version import VersionContent
-from ssod.core.history import ENTRY_NOUNS, WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
+from ssod.core.history import ABSENT_STATES, ENTRY_NOUNS, WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
 from ssod.core.namesakes import ALL_TIMES, Periods
 from ssod.core.restore import Step, Target, was_disabled_by_user_since
 from ssod.db.clock import from_microseconds
@@ -268,7 +268,7 @@ class HistoryService(ServiceBase):
         history = await self._read(permit, application, entry)
         entry, stored = (
             history.entry,
-            {each.number for each in history.versions if each.state not in {"destroyed", "expired", "missing"}},
+            {each.number for each in history.versions if each.state not in {"destroyed", *ABSENT_STATES}},
         )
         numbers = stored if numbers is None else numbers
         if not like_openbao and history.current in numbers:

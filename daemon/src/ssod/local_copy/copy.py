@@ -41,13 +41,13 @@ class CopyFailed(Exception):
 
 
 class _CopySigner(RowSigner):
-    """It checks rows like those of the SSO database, but a bad one says nothing about that database. The generation is the one
-    that the copy has applied, because a later decision may have written back rows that it has not read.
+    """It checks rows like those of the SSO database, but a bad one says nothing about that database. The decisions are those
+    that the copy has applied, because a later repair may have written back rows that it has not read.
     """
 
     def __init__(self, state: RightsState, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
         super().__init__(state)
-        self.decisions = self.decisions._replace(generation=file.generation)
+        self.decisions = self.decisions._replace(generation=file.generation, settled=file.settled)
         self.lost_rows = StoredLostRows(file)
         self._on_bad_row = on_bad_row
 
@@ -188,6 +188,7 @@ class LocalCopy:
                 server=node.state.server,
                 has_all_configs=node.settings.may_become_master,
                 repairs=node.ledger.repairs,
+                settled=node.rights.decisions.settled,
             )
             await self.run(self.file.create, header)
             self.header, self._must_replace_file = header, False
@@ -286,7 +287,7 @@ class LocalCopy:
                 raise NotInCopy(_LACKS_LAST_CHANGE)
             signer = self._database.new_signer()
             known = erase(row, entry.known, signer.decisions)
-            if (served := choose(known, signer.decisions.generation, identity)) is None:
+            if (served := choose(known, signer.decisions, identity)) is None:
                 raise LookupError
             if served.row is None:
                 raise NotInCopy(

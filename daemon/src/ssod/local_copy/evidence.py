@@ -4,17 +4,17 @@ found here must never grant anything.
 
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
-from typing import Any
 
 import msgspec
 from sqlalchemy import Connection, func, select, text
 
 from ssod.core.clock_watch import JUMP_TOLERANCE
-from ssod.core.history import DEFAULT_HISTORY_LIMITS, change_records_expire_before
+from ssod.core.history import DEFAULT_HISTORY_LIMITS, ChangeRecord, change_records_expire_before
 from ssod.core.newest import Found, Known, Record, RowState, is_replaced, is_same
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
+from ssod.db.history import record_from_row
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import SignedTable
@@ -25,7 +25,7 @@ HISTORY_TABLES = (tables.APPLICATIONS, *tables.LARGE_TABLES)
 _SAME_TRANSACTION = 1_000_000
 
 _H = t.history.c
-_COLUMNS = "h.application, h.name, h.version, h.at, h.action"
+_COLUMNS = "h.*"
 # Each key has an application, a name and a range of versions. Until PostgreSQL has analysed the table, only the order keeps it from
 # reading the application's whole history for each key, through the index of the times.
 _RECORDS_SQL = {
@@ -45,36 +45,33 @@ def _pair(row: RowId) -> tuple[str, str]:
     return row.key[0], row.key[-1]
 
 
-def _select_records(connection: Connection, table: SignedTable, keys: object, *, only_deletions: bool) -> Sequence[Sequence[Any]]:
+def _select_records(connection: Connection, table: SignedTable, keys: object, *, only_deletions: bool) -> list[ChangeRecord]:
     parameters = {"keys": msgspec.json.encode(keys).decode(), "kind": table.name, "only_deletions": only_deletions}
-    return connection.execute(text(_RECORDS_SQL[connection.dialect.name]), parameters).all()
+    return list(map(record_from_row, connection.execute(text(_RECORDS_SQL[connection.dialect.name]), parameters)))
 
 
 def read_records(
     connection: Connection, table: SignedTable, versions: Collection[tuple[RowId, int]]
-) -> dict[tuple[RowId, int], list[tuple[int, str]]]:
-    """The time and the action of each record that has written or deleted one of these versions."""
-    found: defaultdict[tuple[RowId, int], list[tuple[int, str]]] = defaultdict(list)
+) -> dict[tuple[RowId, int], list[ChangeRecord]]:
+    """The records that have written or deleted these versions."""
+    found: defaultdict[tuple[RowId, int], list[ChangeRecord]] = defaultdict(list)
     if versions:
         rows = {_pair(row): row for row, _unused in versions}
         keys = [(*_pair(row), version, version) for row, version in versions]
-        for application, name, version, at, action in _select_records(connection, table, keys, only_deletions=False):
-            if (application, name) in rows:
-                found[rows[application, name], version].append((at, action))
+        for each in _select_records(connection, table, keys, only_deletions=False):
+            if (each.application, each.name) in rows:
+                found[rows[each.application, each.name], each.version].append(each)
     return found
 
 
-def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, Record]:
+def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, ChangeRecord]:
     """The last deletion of each row."""
     if not rows:
         return {}
     by_pair = {_pair(row): row for row in rows}
     found = _select_records(connection, table, [(*pair, *_ALL_VERSIONS) for pair in by_pair], only_deletions=True)
-    return {
-        by_pair[application, name]: Record(version, at)
-        for application, name, version, at, _unused in sorted(map(tuple, found))
-        if (application, name) in by_pair
-    }
+    found.sort(key=lambda each: (each.version, each.at))
+    return {by_pair[each.application, each.name]: each for each in found if (each.application, each.name) in by_pair}
 
 
 def find_evidence(
@@ -98,12 +95,14 @@ def find_evidence(
     return result
 
 
-def _is_recorded(state: RowState, records: Sequence[tuple[int, str]]) -> bool:
+def _is_recorded(state: RowState, records: Sequence[ChangeRecord]) -> bool:
     if state.record.at:
-        return any(at == state.record.at for at, _unused in records)
+        return any(each.at == state.record.at for each in records)
     # An undelete uses the number again, so the records before the deletion are those of another state.
-    deleted_at = max((at for at, action in records if action == "delete" and at < state.stamp), default=0)
-    return any(abs(at - state.stamp) <= _SAME_TRANSACTION and action != "delete" and at > deleted_at for at, action in records)
+    deleted_at = max((each.at for each in records if each.action == "delete" and each.at < state.stamp), default=0)
+    return any(
+        abs(each.at - state.stamp) <= _SAME_TRANSACTION and each.action != "delete" and each.at > deleted_at for each in records
+    )
 
 
 def _search_history(connection: SigningConnection, row: RowId, states: Sequence[RowState], found: Found) -> Found:

@@ -23,6 +23,7 @@ from sqlalchemy import (
     StaticPool,
     Table,
     Text,
+    and_,
     create_engine,
     delete,
     func,
@@ -34,6 +35,7 @@ from sqlalchemy import (
 )
 from sqlalchemy.schema import CreateTable
 
+from ssod.core.history import Author
 from ssod.core.newest import FIRST_GENERATION, Known, Record, RowState, SignedRow
 from ssod.core.rights import RowId
 from ssod.db import schema as t
@@ -88,13 +90,16 @@ _lost = Table(
     Column("is_lost", Boolean, nullable=False),
     Column("content", LargeBinary),
 )
+# The authors of a row's states, as JSON, by the time of their records. Release 0.4.0 does not know this table.
+_authors = Table("copy_authors", _own, *_key_columns(), Column("authors", LargeBinary, nullable=False), sqlite_with_rowid=False)
+_AUTHORS_DECODER = msgspec.json.Decoder(dict[int, Author])
 _n = _note.c
 _HAS_LOST = text("has_lost")  # as in the index
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
     """`stamp` is the encrypted time at which the copy was last current, or None before it is complete. `age` is how many seconds
-    have certainly passed since then. `repairs` is the generation in which the copy has last compared all rows.
+    have certainly passed since then. `repairs` and `settled` are from the decisions with which it has last compared all rows.
     """
 
     format: str
@@ -105,6 +110,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     stamp: bytes | None = None
     age: float = 0.0
     repairs: int = 0
+    settled: int = 0
 
 
 class Entry(NamedTuple):
@@ -160,6 +166,10 @@ def _is_note_of(connection: Connection, table: SignedTable, rows: Iterable[RowId
     return (own.c.name == table.name) & is_any_pair(connection, own.c.first, own.c.second, map(_pair, rows))
 
 
+def _is_of_note(own: Table) -> list[ColumnElement[bool]]:
+    return [own.c[name] == _n[name] for name in ("name", "first", "second")]
+
+
 def _connect(path: Path) -> sqlite3.Connection:
     connection = sqlite3.connect(path, check_same_thread=False)
     # A write-ahead log would keep replaced values, and could not be opened on a full disk.
@@ -182,8 +192,8 @@ class CopyFile:
         self._reader: sqlite3.Connection | None = None
         self._reader_engine = create_engine("sqlite://", creator=self._open_reader, poolclass=StaticPool)
         self._reader_lock = threading.Lock()
-        # That of the header.
-        self.generation = FIRST_GENERATION
+        # Those of the header.
+        self.generation = self.settled = FIRST_GENERATION
         self._known_state = self._read_state()
 
     def _read_state(self) -> tuple[int, ...]:
@@ -220,6 +230,7 @@ class CopyFile:
 
     def _use(self, header: Header) -> Header:
         self.generation = max(header.repairs, FIRST_GENERATION)
+        self.settled = max(header.settled, self.generation)
         return header
 
     def close(self) -> None:
@@ -239,7 +250,8 @@ class CopyFile:
         """None if there is no copy."""
         if not self.path.exists():
             return None
-        with self.engine.connect() as connection:
+        with self.engine.begin() as connection:
+            connection.execute(CreateTable(_authors, if_not_exists=True))
             return self._use(msgspec.json.decode(connection.execute(select(_header.c.document)).scalar_one(), type=Header))
 
     def write_header(self, header: Header) -> None:
@@ -290,8 +302,7 @@ class CopyFile:
 
     def measure(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, int]:
         """About how many bytes `load` needs for each of these rows."""
-        is_same = [_lost.c[name] == _n[name] for name in ("name", "first", "second")]
-        size: Any = select(func.total(func.length(_lost.c.content))).where(*is_same).scalar_subquery()
+        size: Any = select(func.total(func.length(_lost.c.content))).where(*_is_of_note(_lost)).scalar_subquery()
         if table.values is not None:
             first, second, _unused = table.values.table.primary_key.columns
             total = func.total(func.length(table.values.table.c.envelope))
@@ -306,7 +317,8 @@ class CopyFile:
             return self._load(connection, table, rows)
 
     def _load(self, connection: Connection, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, Entry]:
-        found = connection.execute(select(_note).where(_is_note_of(connection, table, rows))) if rows else ()
+        query = select(_note, _authors.c.authors).outerjoin(_authors, and_(*_is_of_note(_authors)))
+        found = connection.execute(query.where(_is_note_of(connection, table, rows))) if rows else ()
         notes = {_row_id(table, each.first, each.second): each for each in found}
         mirrored = read_signed_rows(connection, table, [row for row, each in notes.items() if each.has_row]) if notes else {}
         lost: defaultdict[RowId, list[RowState]] = defaultdict(list)
@@ -315,11 +327,14 @@ class CopyFile:
                 select(_lost).where(_is_note_of(connection, table, with_lost, _lost)).order_by("number")
             ):
                 row = None if each.content is None else decode_row(table, each.content)
-                lost[_row_id(table, each.first, each.second)].append(_state(each, each.rank, row, is_lost=each.is_lost))
+                row_id = _row_id(table, each.first, each.second)
+                lost[row_id].append(_state(each, each.rank, row, notes[row_id].authors)._replace(is_lost=each.is_lost))
         entries = {}
         for row_id, each in notes.items():
             has_mirror = row_id in mirrored if each.has_row else each.stamp > 0
-            mirror = _state(each, max(each.rank, each.stamp, self.generation), mirrored.get(row_id)) if has_mirror else None
+            mirror = (
+                _state(each, max(each.rank, each.stamp, self.settled), mirrored.get(row_id), each.authors) if has_mirror else None
+            )
             entries[row_id] = Entry(Known(mirror, tuple(lost.get(row_id, ()))), each.fingerprint, each.is_stale)
         return entries
 
@@ -347,6 +362,7 @@ class CopyFile:
             _insert(connection, _note, [_note_values(row, each) for row, each in entries.items()])
             lost = [(row, number, state) for row, each in entries.items() for number, state in enumerate(each.known.lost)]
             _insert(connection, _lost, [_lost_values(*each) for each in lost])
+            _insert(connection, _authors, [_author_values(row, each.known) for row, each in entries.items()])
 
     def delete_rows_without_note(self, table: SignedTable) -> int:
         """No server writes such a row. Returns their number."""
@@ -360,7 +376,7 @@ class CopyFile:
         is_restored = _n.name.in_([each.name for each in RESTORED_TABLES])
         newer = select(func.count()).where(_HAS_LOST, is_restored, _n.lost_stamp > 0, ~_n.is_stale)
         with self.engine.connect() as connection:
-            lost = select(func.count()).where(_lost.c.content.is_not(None) | (_lost.c.rank >= self.generation))
+            lost = select(func.count()).where(_lost.c.content.is_not(None) | (_lost.c.rank >= self.settled))
             queries = select(func.count()).select_from(t.config), newer, lost
             return CopyCounts(*(connection.scalar(each) or 0 for each in queries))
 
@@ -369,8 +385,13 @@ def _tables_of(table: SignedTable) -> list[Table]:
     return [table.table, *([table.values.table] if table.values is not None else [])]
 
 
-def _state(columns: Any, rank: int, row: SignedRow | None, *, is_lost: bool = False) -> RowState:
-    return RowState(columns.stamp, rank, columns.identity, Record(columns.version, columns.at), row, is_lost)
+def _state(columns: Any, rank: int, row: SignedRow | None, authors: bytes | None) -> RowState:
+    author = _AUTHORS_DECODER.decode(authors or b"{}").get(columns.at)
+    return RowState(columns.stamp, rank, columns.identity, Record(columns.version, columns.at), row, author=author)
+
+
+def _author_values(row: RowId, known: Known) -> tuple[object, ...]:
+    return row.table, *_pair(row), msgspec.json.encode({each.record.at: each.author for each in known.states if each.author})
 
 
 def _state_values(state: RowState | None) -> tuple[object, ...]:

@@ -9,9 +9,10 @@ from types import MappingProxyType
 from msgspec.structs import replace
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.newest import Decisions, Known, LostRight, RowState, find_newer, parse_destruction_key, removed_field_key
+from ssod.core.newest import Decisions, Known, RowState, find_newer
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
+from ssod.core.withdrawal_keys import DestroyedVersion, Loss, LostField, LostRight, find_records
 from ssod.db.changes import Change
 from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
@@ -57,16 +58,18 @@ def _is_confirmed(before: Known, after: Known) -> bool:
     return (newest.order, newest.identity) == (mirror.order, mirror.identity)
 
 
-def _find_lost_rights(table: SignedTable, lost: RowState, mirror: RowState | None, decisions: Decisions) -> set[str]:
+def _find_lost_rights(table: SignedTable, lost: RowState, mirror: RowState | None, decisions: Decisions) -> set[Loss]:
     """Nobody can change an application that the database lacks, so its rights need no name."""
     stored = mirror.row if mirror is not None and mirror.identity == lost.identity else None
     if lost.row is None or (stored is None and table is tables.APPLICATIONS):
         return set()
     rights = table.rights_of(lost.row.columns) - (table.rights_of(stored.columns) if stored else set())
+    losses: set[Loss] = {LostRight(each) for each in rights if not decisions.has_withdrawn(each, lost.stamp)}
     if stored is not None and table is tables.APPLICATIONS:
+        name = stored.columns["name"]
         fields = {each["name"] for each in lost.row.columns["fields"]} - {each["name"] for each in stored.columns["fields"]}
-        rights |= {removed_field_key(stored.columns["name"], each) for each in fields}
-    return {each for each in rights if not decisions.has_withdrawn(each, lost.stamp)}
+        losses |= {LostField(name, each) for each in fields - decisions.find_removed_fields(name, fields, lost.stamp)}
+    return losses
 
 
 class CopyFollower(ServiceBase):
@@ -153,13 +156,13 @@ class CopyFollower(ServiceBase):
         return known is not value and known != value
 
     def _notice_changes(self) -> None:
-        node, ledger, environment = self._node, self._node.ledger, self._node.view.last_known
+        node, environment = self._node, self._node.view.last_known
         if self._has_changed("secrets", (node.key_id, node.rights.signing_key_ids(), self._keyring_to_encrypt() is None)):
             self._backlog.compare_all()
             self._backlog.request_check()
             self._stamp_due = float("-inf")
         minute = None if self._feed.is_connected else node.clock.monotonic() // STAMP_INTERVAL
-        if self._has_changed("repairs", (ledger.repairs, minute)):
+        if self._has_changed("repairs", (node.ledger.repairs, node.rights.decisions.settled, minute)):
             self._backlog.compare_all()
         if self._has_changed("roster", environment and environment.roster):
             self._backlog.add_scopes(Scope(tables.SERVERS))
@@ -173,7 +176,8 @@ class CopyFollower(ServiceBase):
         return table.values is None or (table is tables.CONFIGS and self._node.settings.may_become_master)
 
     async def _update(self) -> None:
-        started, was_connected, ledger = self._node.clock.now(), self._feed.is_connected, self._node.ledger
+        started, was_connected = self._node.clock.now(), self._feed.is_connected
+        repairs, settled = self._node.ledger.repairs, self._node.rights.decisions.settled
         await self._read_announced()
         was_comparing = self._comparison is not None or bool(self._backlog.scopes)
         if self._comparison is None and self._backlog.scopes:
@@ -188,9 +192,9 @@ class CopyFollower(ServiceBase):
         self._copy.mark_current(started)
         if self._feed.is_connected:
             self._backlog.mark_compared()
-        settled = replace(header, repairs=ledger.repairs, has_all_configs=header.has_all_configs or self._has_all(tables.CONFIGS))
-        if settled != header:
-            await self._copy.write_header(settled, self._keyring_to_encrypt(), self._random)
+        has_all_configs = header.has_all_configs or self._has_all(tables.CONFIGS)
+        if (new := replace(header, repairs=repairs, settled=settled, has_all_configs=has_all_configs)) != header:
+            await self._copy.write_header(new, self._keyring_to_encrypt(), self._random)
             await self._copy.recount()
 
     async def _announced_rows(self, announced: Collection[RowId], roles: Collection[str]) -> set[RowId]:
@@ -235,7 +239,8 @@ class CopyFollower(ServiceBase):
         copy, applied, decisions = self._copy, self._applied_decisions, self._node.rights.decisions
         if applied != decisions:
             new = decisions.withdrawals.items() - (applied.withdrawals.items() if applied is not None else ())
-            destroyed = set(filter(None, (parse_destruction_key(key) for key, _unused in new)))
+            versions = find_records(dict(new), DestroyedVersion)
+            destroyed = {RowId(tables.CONFIGS.name, (each.application, each.name)) for each in versions}
             if destroyed or copy.counts.lost:
                 await copy.run(erase_rows, copy.file, destroyed, decisions)
                 await copy.recount()
@@ -272,12 +277,12 @@ class CopyFollower(ServiceBase):
 
     def _publish_losses(self, table: SignedTable, entries: Mapping[RowId, Entry], decisions: Decisions) -> None:
         """Another server lacks these rows if it was off, or is a plain server. So the ledger names them."""
-        ranks, rights = dict[RowId, int](), dict[str, LostRight]()
+        ranks, rights = dict[RowId, int](), dict[Loss, tuple[int, str | None]]()
         for row, entry in entries.items():
-            newer = find_newer(entry.known, decisions.generation) if entry.known.lost else None
+            newer = find_newer(entry.known, decisions) if entry.known.lost else None
             if newer is not None and newer.row is not None and newer.is_lost:
                 ranks |= {row: newer.rank} if table is tables.CONFIGS else {}
-                lost = LostRight(newer.rank, newer.row.columns.get("name" if table is tables.APPLICATIONS else "application"))
+                lost = newer.rank, newer.row.columns.get("name" if table is tables.APPLICATIONS else "application")
                 rights |= dict.fromkeys(_find_lost_rights(table, newer, entry.known.mirror, decisions), lost)
         if ranks or rights:
             losses = decisions.describe_losses(ranks) | decisions.describe_lost_rights(rights)
@@ -286,12 +291,10 @@ class CopyFollower(ServiceBase):
     async def _compare(self, scope: Scope) -> AsyncIterator[None]:
         """Yields after each page. The two databases sort differently, so each one lists its own keys."""
         copy, after = self._copy, None
-        decisions = self._node.rights.decisions
-        has_own_generation = decisions.generation_of(scope.table.name) > decisions.generation  # the header cannot rank these rows
         while notes := await copy.run(copy.file.list_notes, *scope, after, ROWS_PER_PAGE):
             found = await self._executor(self._source.read_fingerprints, scope.table, [each.row for each in notes])
             differing = [each for each in notes if each.has_lost or each.is_stale or found.get(each.row) != each.fingerprint]
-            await self._read_rows([each.row for each in (notes if has_own_generation else differing)])
+            await self._read_rows([each.row for each in differing])
             if len(notes) < ROWS_PER_PAGE:
                 break
             after = notes[-1].row

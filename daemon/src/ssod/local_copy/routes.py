@@ -14,7 +14,7 @@ from ssod.local_copy.offers import CopyOffers
 from ssod.local_copy.row_confirmer import RowConfirmer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.peers import Keyring, PeerLedger  # pylint: disable=unused-import  # named in a cast
 from ssod.schemas.pending import KeptInCopy
 
@@ -86,6 +86,19 @@ class LocalCopyRoutes(ServiceBase, RouteGroup):
         await self._require_standby(request)
         body = request.decode_body(CopiedRowsBody)
         return await self._offers.read_states(body.table, body.keys)
+
+    @route(
+        "POST",
+        "/v1/peer/copy/authors",
+        "Read who has written the states that this server's local copy has of some rows",
+        ENROLLED_SERVERS_ONLY,
+        body=CopiedRowsBody,
+        problems=(InvalidValue,),
+    )
+    async def read_copied_authors(self, request: Request) -> CopiedAuthors:
+        await self._require_standby(request)
+        body = request.decode_body(CopiedRowsBody)
+        return await self._offers.read_authors(body.table, body.keys)
 
     @route(
         "POST", "/v1/peer/copy/keep", "Keep a configuration in this server's local copy", ENROLLED_SERVERS_ONLY, body=KeepInCopyBody

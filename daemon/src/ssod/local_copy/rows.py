@@ -24,6 +24,8 @@ RIGHTS_TABLES = (tables.SSO_SWITCH, tables.SERVERS, tables.ROLE_MEMBERS, tables.
 COPIED_TABLES = (*RIGHTS_TABLES, *tables.LARGE_TABLES)
 # The tables that a repair can write back, in the order in which it does.
 RESTORED_TABLES = (tables.ROLE_MEMBERS, tables.APPLICATIONS, tables.CONFIGS, tables.UNIT_GRANTS)
+# A repair only names the mappings that the database has lost.
+COMPARED_TABLES = (*RESTORED_TABLES, tables.MAPPINGS)
 
 
 def first_batch(sizes: Mapping[RowId, int]) -> list[RowId]:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import Connection, func, select, tuple_
 
+from ssod.core.history import Author, ChangeRecord, Origin
 from ssod.core.newest import Found, Known, Record, RowState, SignedRow
 from ssod.core.rights import RowId, Verdict
 from ssod.db import schema as t
@@ -61,7 +62,7 @@ def is_valid_state(signer: RowSigner, table: SignedTable, row: RowId, state: Row
 
 def read_found(connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
     """What the database has of these rows. Load `known` before the transaction reads, so that it has nothing from later."""
-    signer, generation = connection.signer, connection.signer.decisions.generation_of(table.name)
+    signer, settled = connection.signer, connection.signer.decisions.settled
     stored = read_signed_rows(connection, table, known)
     if table is tables.SERVERS:  # its `version` is that of ssod, which is not signed
         stored = {row: each._replace(columns=each.columns | {"version": None}) for row, each in stored.items()}
@@ -79,11 +80,14 @@ def read_found(connection: SigningConnection, table: SignedTable, known: Mapping
             verdict = check_row(signer, table, each)
             if verdict.signature is not None or each.columns.get("disabled_at") is not None:  # that counts without a signature
                 stamp, version = verdict.signature.signed_at if verdict.signature else 0, each.columns.get("version") or 0
-                at = max((at for at, action in records.get((row, version), ()) if action != "delete"), default=0)
-                current = RowState(stamp, max(stamp, generation), owner, Record(version, at), each)
+                writes = [one for one in records.get((row, version), ()) if one.action != "delete"]
+                written = max(writes, key=lambda one: one.at, default=None)
+                current = _add_record(RowState(stamp, max(stamp, settled), owner, Record(version), each), written)
         elif (deletion := deletions.get(row)) is not None:
             is_own = row.key[0] in periods and periods[row.key[0]].include(deletion.at)
-            current = RowState(deletion.at, max(deletion.at, generation), owner if is_own else None, deletion, None)
+            current = _add_record(
+                RowState(deletion.at, max(deletion.at, settled), owner if is_own else None, Record(), None), deletion
+            )
         is_unchecked = current is None and verdict.cause == "unchecked"
         is_forbidden = table is tables.MAPPINGS and not is_cached
         result[row] = ReadRow(Found(current, owner=owner), each and fingerprint(each.columns), is_unchecked, is_forbidden)
@@ -91,6 +95,13 @@ def read_found(connection: SigningConnection, table: SignedTable, known: Mapping
         evidence = find_evidence(connection, table, known, {row: each.found for row, each in result.items()})
         result |= {row: result[row]._replace(found=found) for row, found in evidence.items()}
     return result
+
+
+def _add_record(state: RowState, record: ChangeRecord | None) -> RowState:
+    if record is None:
+        return state
+    author = Author(record.caller, record.server, Origin(record.first_version, record.made_at))
+    return state._replace(record=Record(record.version, record.at), author=author)
 
 
 def _application_of(table: SignedTable, row: RowId, stored: SignedRow | None) -> str | None:

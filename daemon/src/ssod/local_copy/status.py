@@ -1,6 +1,5 @@
 """Says whether this server would work after a start without the database."""
 
-from ssod.core.ha.state import Mastership
 from ssod.local_copy.copy import LocalCopy
 from ssod.node.state import Node
 from ssod.schemas import local_copy as schemas
@@ -25,7 +24,7 @@ def describe_local_copy(node: Node, copy: LocalCopy) -> schemas.LocalCopy | None
         warning=warning,
         configurations=copy.counts.configs,
         newer_rows=copy.counts.newer,
-        awaits_decision=node.mastership is Mastership.ACTIVE and node.rights.decisions.has_undecided_loss(),
+        awaits_decision=node.rights.decisions.has_undecided_loss(),
         current_at=format_timestamp(copy.current_at.utc) if copy.current_at is not None else None,
         ends_at=format_timestamp(copy.ends_at),
     )

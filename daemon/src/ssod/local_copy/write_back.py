@@ -5,11 +5,12 @@ where to look: the master checks every row.
 import asyncio
 import itertools
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from ssod.access.authorizer import Permit
 from ssod.common.ports import PeerFailed, PeerTooOld
+from ssod.core.history import Author, Origin
 from ssod.core.newest import Record, RowState, SignedRow
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
@@ -17,11 +18,12 @@ from ssod.db.records import ServerRecord
 from ssod.db.signing import tables
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
+from ssod.local_copy.evidence import HISTORY_TABLES
 from ssod.local_copy.offers import CopyOffers
-from ssod.local_copy.rows import RESTORED_TABLES, decode_row
+from ssod.local_copy.rows import COMPARED_TABLES, decode_row
 from ssod.local_copy.write_back_repository import Outcome, WriteBackRepository
 from ssod.node.context import ServiceBase, ServiceContext
-from ssod.schemas.local_copy import CopiedKey, CopiedKeys, CopiedState, NewerRows
+from ssod.schemas.local_copy import CopiedAuthor, CopiedKey, CopiedKeys, CopiedState, NewerRows
 
 # The time limit for one answer (seconds).
 COPY_REQUEST_TIMEOUT = 5.0
@@ -50,9 +52,11 @@ def _batches(table: SignedTable, rows: Sequence[RowId]) -> Iterator[list[RowId]]
     yield from [batch] if batch else []
 
 
-def _decode_state(table: SignedTable, state: CopiedState) -> RowState:
+def _decode_state(table: SignedTable, state: CopiedState, authors: Mapping[int, Author]) -> RowState:
     row = None if state.row is None else decode_row(table, state.row)
-    return RowState(state.stamp, state.rank, state.identity, Record(state.version, state.at), row, state.is_lost)
+    return RowState(
+        state.stamp, state.rank, state.identity, Record(state.version, state.at), row, state.is_lost, authors.get(state.at)
+    )
 
 
 class WriteBackService(ServiceBase):
@@ -65,17 +69,19 @@ class WriteBackService(ServiceBase):
 
     async def run(self, permit: Permit, *, dry_run: bool) -> tuple[NewerRows, int | None]:
         """With `dry_run`, only list what would be written. Otherwise, this server must be able to encrypt. Also returns the
-        highest rank of a lost row, or None if the generation must not rise yet.
+        highest rank of a lost row, or None if nothing may be settled yet.
         """
         total, silent, must_wait = Outcome(), list[str](), False
-        for table in RESTORED_TABLES:
+        began_at = await self._executor(self._repository.read_last_change)
+        for table in COMPARED_TABLES:
             claims: _Claims = defaultdict(dict)
             servers = [name for name in sorted(self._node.view.enrolled) if name not in silent]
             for start in range(0, len(servers), MAX_SERVERS_AT_ONCE):
                 some = servers[start : start + MAX_SERVERS_AT_ONCE]
-                answered = await asyncio.gather(*(self._collect(name, table, claims) for name in some))
-                silent += [name for name, has_answered in zip(some, answered, strict=True) if not has_answered]
-            for batch in _batches(table, list(claims)):
+                answered = await asyncio.gather(*(self._collect(name, table, claims, total.outdated) for name in some))
+                if table is not tables.MAPPINGS:  # nobody writes them back, and release 0.4.0 does not list them
+                    silent += [name for name, has_answered in zip(some, answered, strict=True) if not has_answered]
+            for batch in _batches(table, list(claims) if table is not tables.MAPPINGS else []):
                 offered = await self._fetch_states(table, {row: claims[row] for row in batch}, silent)
                 outcome = await self._executor(self._repository.write, table, offered, None, total.returning)
                 if outcome.moves_data and (earlier := await self._find_earlier_releases(silent)):
@@ -91,7 +97,8 @@ class WriteBackService(ServiceBase):
         if destroyed and not dry_run:
             self._audit(permit, "destroy version again", list(destroyed))
             destroyed = await self._executor(self._repository.destroy_again, self._author(permit), list(destroyed))
-        return total.describe(destroyed, silent), None if must_wait else total.highest_rank
+        written = await self._executor(self._repository.list_written, total.last_lost_at, began_at) if total.last_lost_at else []
+        return total.describe(destroyed, silent, written), None if must_wait else total.highest_rank
 
     async def _find_earlier_releases(self, silent: Sequence[str]) -> list[str]:
         """A copy of release 0.3.0 takes a change of a row, or of its application's identity, as the end of its own newer row."""
@@ -118,8 +125,10 @@ class WriteBackService(ServiceBase):
             return await self._offers.list_keys(table.name, after)
         return await self._peers.list_copied_keys(self._node.view.enrolled[server], table.name, after, COPY_REQUEST_TIMEOUT)
 
-    async def _collect(self, server: str, table: SignedTable, claims: _Claims) -> bool:
-        """Add the rows in which this server's copy differs from the database. Returns whether the server has answered."""
+    async def _collect(self, server: str, table: SignedTable, claims: _Claims, outdated: dict[RowId, int]) -> bool:
+        """Add the rows in which this server's copy differs from the database. `outdated` gets those of which it knows a later
+        change, with its time. Returns whether the server has answered.
+        """
         after = None
         while True:
             try:
@@ -131,8 +140,12 @@ class WriteBackService(ServiceBase):
                 stamps = await self._executor(self._repository.read_stamps, table, listed) if listed else {}
             counts = Counter(tuple(each.key) for each in page.keys)
             for row, each in listed.items():
-                if counts[row.key] > 1 or max(each.signed_at, each.deleted_at) != stamps[row]:
+                stamp, has_lost = max(each.signed_at, each.deleted_at), counts[row.key] > 1
+                if has_lost or stamp != stamps[row]:
                     claims[row][server] = each
+                is_later = stamp > stamps[row] and bool(each.signed_at or stamps[row])
+                if table in HISTORY_TABLES and (is_later or (has_lost and table is tables.MAPPINGS)):
+                    outdated[row] = max(outdated.get(row, 0), stamp * is_later)
             if (after := page.last) is None:
                 return True
 
@@ -155,17 +168,20 @@ class WriteBackService(ServiceBase):
         return states
 
     async def _fetch_first(self, server: str, table: SignedTable, keys: dict[RowId, CopiedKey]) -> dict[RowId, list[RowState]]:
-        wanted = [list(row.key) for row in keys]
-        try:
-            if server == self._node.state.server:
-                answer = await self._offers.read_states(table.name, wanted)
-            else:
-                answer = await self._peers.read_copied_states(
-                    self._node.view.enrolled[server], table.name, wanted, COPY_REQUEST_TIMEOUT
-                )
-        except PeerTooOld:
-            return await self._fetch_from_earlier_release(server, table, keys)
-        return {row: [_decode_state(table, one) for one in each] for row, each in zip(keys, answer.states, strict=False)}
+        wanted, authors = [list(row.key) for row in keys], list[CopiedAuthor]()
+        if server == self._node.state.server:
+            answer = await self._offers.read_states(table.name, wanted)
+            authors = (await self._offers.read_authors(table.name, wanted)).authors
+        else:
+            request = self._node.view.enrolled[server], table.name, wanted, COPY_REQUEST_TIMEOUT
+            try:
+                answer = await self._peers.read_copied_states(*request)
+            except PeerTooOld:
+                return await self._fetch_from_earlier_release(server, table, keys)
+            with suppress(PeerTooOld):  # release 0.4.0 keeps none
+                authors = (await self._peers.read_copied_authors(*request)).authors
+        by_time = {each.at: Author(each.caller, each.server, Origin(each.first_version, each.made_at)) for each in authors}
+        return {row: [_decode_state(table, one, by_time) for one in each] for row, each in zip(keys, answer.states, strict=False)}
 
     async def _read_rows(self, server: str, table: SignedTable, keys: list[list[str]]) -> list[bytes | None]:
         return (await self._peers.read_copied_rows(self._node.view.enrolled[server], table.name, keys, COPY_REQUEST_TIMEOUT)).rows

@@ -16,6 +16,7 @@ from ssod.applications.repository import removed_fields
 from ssod.core.history import Author
 from ssod.core.newest import RowState
 from ssod.core.rights import RowId
+from ssod.core.write_back import find_author
 from ssod.db import schema as t
 from ssod.db.applications import (
     application_from_verdict,
@@ -33,7 +34,9 @@ from ssod.history.repository import read_old_definition
 
 
 class DefinitionChange(NamedTuple):
-    """`stamp` is None if `after` needs a new signature. `old` is the stored row, and `deleting` the data that it loses."""
+    """`stamp` is None if `after` needs a new signature. `old` is the stored row, and `deleting` the data that it loses.
+    `author` has made the change.
+    """
 
     after: Application
     stamp: int | None
@@ -41,6 +44,7 @@ class DefinitionChange(NamedTuple):
     before: Application | None
     deleting: frozenset[str]
     remark: str
+    author: Author
 
 
 def plan_definition(connection: SigningConnection, state: RowState) -> DefinitionChange | str:
@@ -71,7 +75,8 @@ def plan_definition(connection: SigningConnection, state: RowState) -> Definitio
                 remarks.append(f"the field {', '.join(names)} stays masked: unmask it again if all its values may be shown")
                 after = masked
     remark = f" ({'; '.join(remarks)})" if remarks else ""
-    return DefinitionChange(after._replace(deleting=()), state.stamp if rest else None, old, before, frozenset(deleting), remark)
+    stamp, author = state.stamp if rest else None, find_author(state)
+    return DefinitionChange(after._replace(deleting=()), stamp, old, before, frozenset(deleting), remark, author)
 
 
 def write_definition(
@@ -81,6 +86,9 @@ def write_definition(
     mark would sign the stored row anew, and make it the newest.
     """
     after, before, old = change.after, change.before, change.old
+    is_same = old is not None and (old["created_at"] or 0) == after.created_at
+    if is_same and change.author.origin is not None:  # the lost change has removed this data too
+        author = change.author._replace(origin=change.author.origin._replace(version=0))
     is_large = bool(change.deleting) and exceeds_one_batch(connection, after.name, DELETION_BATCH_ROWS)
     if (
         before
@@ -90,9 +98,8 @@ def write_definition(
         return rest
     connection.signer.copy_rows({} if change.stamp is None else {RowId(APPLICATIONS.name, (after.name,)): change.stamp})
     if before is not None and old is not None:
-        is_same = (old["created_at"] or 0) == after.created_at
         record = EntryChange(name=after.name, action="change", fields=changed_properties(before, after))
-        history = HistoryWriter(connection, author)
+        history = HistoryWriter(connection, change.author if is_same else author)
         version = record_replacement(history, before, record if is_same else EntryChange(after.name, "delete"), change.deleting)
         history.rows.send(connection)
         if change.deleting and not is_large:
@@ -102,7 +109,7 @@ def write_definition(
             history.rows.send(connection)
             return None
         connection.execute(delete(t.application).filter_by(name=after.name))
-    insert_applications(connection, [after], author, _find_earlier_version(connection, after))
+    insert_applications(connection, [after], change.author, _find_earlier_version(connection, after))
     return None
 
 

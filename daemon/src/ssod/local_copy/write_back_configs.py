@@ -11,10 +11,10 @@ from sqlalchemy import delete, update
 from ssod.applications.ciphertexts import encrypt_fields
 from ssod.core.crypto.places import config_place
 from ssod.core.history import Author
-from ssod.core.newest import RowState, destruction_key
+from ssod.core.newest import RowState
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
-from ssod.core.write_back import RowPlan, adjust_base, choose_version
+from ssod.core.write_back import RowPlan, adjust_base, choose_version, find_author
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_applications
 from ssod.db.changes import Change, announce_changes
@@ -36,7 +36,7 @@ def write_configs(
     owners: Mapping[str, Application],
     author: Author,
 ) -> None:
-    """`stored` is what the database has of each row."""
+    """`stored` is what the database has of each row. `author` runs the repair."""
     newest = read_newest_versions(connection, "config", [(row.key[0], row.key[1]) for row in plans])
     for steps in itertools.zip_longest(*(plan.steps for plan in plans.values())):  # a statement changes a row only once
         states = {row: state for row, state in zip(plans, steps, strict=True) if state is not None}
@@ -45,26 +45,26 @@ def write_configs(
         for row, state in states.items():
             owner, plan = owners[row.key[0]], plans[row]
             if state.row is None:
-                delete_entries(connection, "config", owner, {row.key[1]: None}, author)
+                delete_entries(connection, "config", owner, {row.key[1]: None}, find_author(state))
                 continue
             highest = max(newest[row.key[0], row.key[1]]) + len(plan.older)
             room = owner.history.versions - len(plan.steps) - 1
             lowest = choose_version(state.record.version, highest, room) if plan.newer is not None and state is plan.newer else 0
-            writes.append(_entry_write(connection, row, state, lowest, author))
+            writes.append(_entry_write(connection, row, state, lowest))
         write_entries(connection, "config", writes, ApplicationCache())
     for row, plan in plans.items():
         owner, last = owners[row.key[0]], plan.steps[-1]
         if last is stored[row] and last.row is not None:  # it has only got a higher number
             entry = Entry(row.key[0], "config", row.key[1])
             connection.execute(delete(t.old_version).where(entry.in_table(t.old_version)).filter_by(version=last.record.version))
-        removed = connection.signer.decisions.find_removed_fields(owner.name, last) if last is plan.newer else set()
+        removed = connection.signer.decisions.find_removed_fields(owner.name, last.fields, last.stamp)
         if unknown := last.fields - {field.name for field in owner.fields} | removed:
             delete_fields(connection, "config", owner, [row.key[1]], unknown, author)
     for application, name in {(row.key[0], row.key[1].removesuffix(PENDING_SUFFIX)) for row in plans}:
         _fit_pending_value(connection, owners[application], name, author)
 
 
-def _entry_write(connection: SigningConnection, row: RowId, state: RowState, lowest: int, author: Author) -> EntryWrite:
+def _entry_write(connection: SigningConnection, row: RowId, state: RowState, lowest: int) -> EntryWrite:
     signer = connection.signer
     assert signer.keyring is not None  # noqa: S101  it has checked the row
     assert state.row is not None  # noqa: S101  for the type checker
@@ -75,7 +75,7 @@ def _entry_write(connection: SigningConnection, row: RowId, state: RowState, low
         name=row.key[1],
         envelopes=encrypt_fields(signer.keyring, partial(config_place, *row.key), values, os.urandom),
         options=WriteOptions(notes=notes, activated=notes.activated, lowest=lowest),
-        context=WriteContext(key_id=signer.keyring.current.id, author=author, now=from_microseconds(state.updated_at)),
+        context=WriteContext(key_id=signer.keyring.current.id, author=find_author(state), now=from_microseconds(state.updated_at)),
     )
 
 
@@ -105,8 +105,6 @@ def destroy_again(connection: SigningConnection, row: RowId, author: Author | No
     current, numbers = read_current_version(connection, entry), []
     for number, content in read_all_versions(connection, application, entry):
         since = decisions.generation if number == current else decisions.discarded_before
-        if content and decisions.has_withdrawn(
-            destruction_key(row, content.created_at, content.updated_at, len(content.values)), since
-        ):
+        if content and decisions.has_withdrawn(entry.name_version(content), since):
             numbers.append(number)
     return destroy_versions(connection, application, entry, numbers, author) if numbers and author is not None else sorted(numbers)

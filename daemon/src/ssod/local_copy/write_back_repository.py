@@ -1,22 +1,23 @@
 """Compares the states from the local copies with a restored SSO database, and carries out the plan (core/write_back.py)."""
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Self
 
-from sqlalchemy import select
+from sqlalchemy import select, text
 
 from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.core.history import Author
-from ssod.core.newest import Decisions, Known, RowState, advance, parse_destruction_key
+from ssod.core.newest import Decisions, Known, RowState, advance
 from ssod.core.rights import RowId
-from ssod.core.write_back import RowPlan, plan_application, plan_row
+from ssod.core.withdrawal_keys import DestroyedVersion, find_records
+from ssod.core.write_back import RowPlan, find_author, plan_application, plan_row
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change
 from ssod.db.database import Repository
 from ssod.db.grant_writer import add_grant, grant_from_row
-from ssod.db.history import HistoryWriter
+from ssod.db.history import IS_WRITTEN_BACK, NEWEST_TIME_SQL, HistoryWriter
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application
 from ssod.db.signing import tables
@@ -30,18 +31,21 @@ from ssod.local_copy.write_back_configs import destroy_again, write_configs
 from ssod.schemas.local_copy import NewerRows
 from ssod.unit_credentials.repository import find_conflicting_grants
 
-_NOUNS = {"role_member": "role member", "application": "application", "config": "configuration", "unit_credential": "grant"}
+# The report names at most this many rows that were written after the restore.
+MAX_LISTED_WRITES = 200
+
+_NOUNS = {"role_member": "role member", "config": "configuration", "unit_credential": "grant"}
 
 
-def _describe(row: RowId) -> str:
-    return f"{_NOUNS[row.table]} {'/'.join(row.key)}"
+def describe_row(row: RowId) -> str:
+    return f"{_NOUNS.get(row.table, row.table)} {'/'.join(row.key)}"
 
 
 @dataclass
 class Outcome:
     """`newer` rows become current, each with a remark. `older` ones only enter the history. `returning` are the applications as
-    they are afterwards, by name. With `moves_data`, stored configurations enter the history. The other fields are like
-    those of NewerRows.
+    they are afterwards, by name. With `moves_data`, stored configurations enter the history. `outdated` has the time of each
+    row's last known change. The other fields are like those of NewerRows.
     """
 
     newer: dict[RowId, str] = field(default_factory=dict)
@@ -49,16 +53,23 @@ class Outcome:
     skipped: dict[RowId, str] = field(default_factory=dict)
     deleted: list[RowId] = field(default_factory=list)
     returning: dict[str, Application] = field(default_factory=dict)
+    outdated: dict[RowId, int] = field(default_factory=dict)
     highest_rank: int = 0
+    last_stamp: int = 0
     moves_data: bool = False
 
     @property
     def written(self) -> list[RowId]:
         return sorted({*self.newer, *self.older})
 
+    @property
+    def last_lost_at(self) -> int:
+        """The time of the last lost change that a server knows, or 0. The database got each later record after the restore."""
+        return max([self.last_stamp, *self.outdated.values()])
+
     def corrected_by(self, done: Self) -> "Outcome":
         """`done` is the result of writing what this dry run has found."""
-        return Outcome(done.newer, done.older, self.skipped | done.skipped, self.deleted, {}, self.highest_rank)
+        return replace(self, newer=done.newer, older=done.older, skipped=self.skipped | done.skipped, returning={})
 
     def add(self, other: Self) -> None:
         self.newer |= other.newer
@@ -66,26 +77,28 @@ class Outcome:
         self.skipped |= other.skipped
         self.deleted += other.deleted
         self.returning |= other.returning
-        self.highest_rank = max(self.highest_rank, other.highest_rank)
+        self.highest_rank, self.last_stamp = max(self.highest_rank, other.highest_rank), max(self.last_stamp, other.last_stamp)
 
-    def add_plan(self, row: RowId, plan: RowPlan, generation: int) -> None:
+    def add_plan(self, row: RowId, plan: RowPlan, decisions: Decisions) -> None:
         if plan.newer is not None:
             self.newer[row] = ""
         if plan.older:
             self.older.append(row)
         if plan.unfit:
             self.skipped[row] = "its history has no room for a version that only a copy has: raise its limits, or discard it"
-        if plan.deletion is not None and plan.deletion.rank >= generation:
+        if plan.deletion is not None and decisions.is_undecided(plan.deletion):
             self.deleted.append(row)
 
-    def describe(self, destroyed: Mapping[RowId, Sequence[int]], silent_servers: list[str]) -> NewerRows:
+    def describe(self, destroyed: Mapping[RowId, Sequence[int]], silent_servers: list[str], written: Sequence[RowId]) -> NewerRows:
         return NewerRows(
-            rows=[_describe(row) + remark for row, remark in self.newer.items()],
-            older=list(map(_describe, self.older)),
-            skipped=[f"{_describe(row)}: {problem}" for row, problem in self.skipped.items()],
-            deleted=[_describe(row) for row in self.deleted],
-            destroyed=[f"version {number} of {_describe(row)}" for row, numbers in destroyed.items() for number in numbers],
+            rows=[describe_row(row) + remark for row, remark in self.newer.items()],
+            older=list(map(describe_row, self.older)),
+            skipped=[f"{describe_row(row)}: {problem}" for row, problem in self.skipped.items()],
+            deleted=list(map(describe_row, self.deleted)),
+            destroyed=[f"version {number} of {describe_row(row)}" for row, numbers in destroyed.items() for number in numbers],
             silent_servers=silent_servers,
+            outdated=list(map(describe_row, sorted(self.outdated.keys() - {*self.newer, *self.skipped, *self.deleted}))),
+            written_since=[*map(describe_row, written[:MAX_LISTED_WRITES]), *["and more"] * (len(written) > MAX_LISTED_WRITES)],
         )
 
 
@@ -99,6 +112,20 @@ class WriteBackRepository(Repository):
                 stamps[table.row_id(each)] = signature.signed_at if signature is not None else 0
             deletions = read_deletions(connection, table, [row for row in rows if row not in stamps and table in HISTORY_TABLES])
         return dict.fromkeys(rows, 0) | {row: each.at for row, each in deletions.items()} | stamps
+
+    def read_last_change(self) -> int:
+        return int(self._database.fetch_all(text(NEWEST_TIME_SQL))[0][0])
+
+    def list_written(self, after: int, until: int) -> list[RowId]:
+        """The rows that people have changed between these times."""
+        h = t.history.c
+        is_change = h.at.between(after + 1, until) & ~IS_WRITTEN_BACK & (h.replaced.is_not(None) | (h.kind == "application"))
+        query = select(h.kind, h.application, h.name).where(is_change).distinct().order_by(h.kind, h.application, h.name)
+        rows = self._database.fetch_all(query.limit(MAX_LISTED_WRITES + 1))
+        return [
+            RowId(kind, (application, name)) if kind != "application" else RowId(kind if name == application else "grant", (name,))
+            for kind, application, name in map(tuple, rows)
+        ]
 
     def write(
         self,
@@ -132,7 +159,8 @@ class WriteBackRepository(Repository):
         """Destroy the versions that the restore has brought back, and return them. Without `author`, only find them."""
         result, decisions = {}, self._database.rights.decisions
         keys = [key for key, each in decisions.withdrawals.items() if each.at >= decisions.discarded_before]
-        for row in sorted(rows or set(filter(None, map(parse_destruction_key, keys)))):
+        found = {RowId(tables.CONFIGS.name, (each.application, each.name)) for each in find_records(keys, DestroyedVersion)}
+        for row in sorted(rows or found):
             with self._database.write_transaction() if author else self._database.repeatable_read() as connection:
                 if numbers := destroy_again(connection, row, author):
                     result[row] = numbers
@@ -157,6 +185,7 @@ def _write(
             outcome.skipped[row] = "the master lacks the secret to check the database's version"
     known = {row: each for row, each in known.items() if each.lost and row not in outcome.skipped}
     outcome.highest_rank = max((state.rank for each in known.values() for state in each.lost), default=0)
+    outcome.last_stamp = max((max(state.stamp, state.record.at) for each in known.values() for state in each.lost), default=0)
     if table is tables.APPLICATIONS:
         for row, each in known.items():
             if (change := _plan_definition(connection, row, each, outcome)) is not None and author is not None:
@@ -167,7 +196,7 @@ def _write(
     if table is tables.UNIT_GRANTS:
         plans = _without_unfit_grants(connection, plans, owners, outcome)
     for row, plan in plans.items():
-        outcome.add_plan(row, plan, decisions.generation)
+        outcome.add_plan(row, plan, decisions)
     plans = {row: plan for row, plan in plans.items() if plan.steps}
     if table is tables.CONFIGS:
         for row, plan in plans.items():
@@ -184,7 +213,7 @@ def _plan_definition(connection: SigningConnection, row: RowId, known: Known, ou
     plan = plan_application(row, known, connection.signer.decisions)
     if plan.unfit:
         outcome.skipped[row] = "the database has another application with this name: delete that one, and repeat this"
-    outcome.add_plan(row, plan._replace(unfit=()), connection.signer.decisions.generation)
+    outcome.add_plan(row, plan._replace(unfit=()), connection.signer.decisions)
     if plan.newer is None:
         return None
     change = plan_definition(connection, plan.newer)
@@ -208,7 +237,7 @@ def _read_owners(
 
 
 def _own_fields(owner: Application, state: RowState, decisions: Decisions) -> set[str]:
-    return {each.name for each in owner.fields} - decisions.find_removed_fields(owner.name, state)
+    return {each.name for each in owner.fields} - decisions.find_removed_fields(owner.name, state.fields, state.stamp)
 
 
 def _plan_entry(row: RowId, known: Known, owners: Mapping[str, Application], outcome: Outcome, decisions: Decisions) -> RowPlan:
@@ -250,7 +279,11 @@ def _write_rights(connection: SigningConnection, table: SignedTable, states: Map
     for row, state in states.items():
         assert state.row is not None  # noqa: S101  for the type checker
         if table is tables.UNIT_GRANTS:
-            add_grant(history, grant_from_row(state.row.columns), stored[row].columns if row in stored else None)
+            add_grant(
+                history.with_author(find_author(state)),
+                grant_from_row(state.row.columns),
+                stored[row].columns if row in stored else None,
+            )
         else:
             history.rows.put(t.role_member, connection.signer.sign(table, state.row.columns))
             history.rows.announce(Change("role", name=row.key[0]))

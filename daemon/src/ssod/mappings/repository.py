@@ -19,6 +19,7 @@ from ssod.db.history import EntryKey
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import EncryptedMapping, Mapping, MappingChange
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import MAPPINGS, Columns
 from ssod.errors import ExternalIdTaken, VersionConflict
 
@@ -74,7 +75,16 @@ def _read_for_change(
         if cause := signer.check_to_replace(MAPPINGS, row, sealed.envelopes):
             blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {}, cause)
             found[principal] = row, EncryptedMapping(blank, {})
+        else:
+            found[principal] = row, _omit_removed_fields(signer, row, sealed)
     return found
+
+
+def _omit_removed_fields(signer: RowSigner, row: Columns, sealed: EncryptedMapping) -> EncryptedMapping:
+    envelopes = signer.omit_removed_fields(MAPPINGS, row, sealed.envelopes)
+    return EncryptedMapping(
+        sealed.mapping._replace(key_ids={field: sealed.mapping.key_ids[field] for field in envelopes}), envelopes
+    )
 
 
 _MAPPINGS_WITH_VALUES_QUERY = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(
@@ -171,7 +181,7 @@ class MappingRepository(Repository):
         for row, sealed in _sealed_mappings_from_rows(self._database.fetch_all(query), application, principals).values():
             signer.recall(None, MAPPINGS, {MAPPINGS.row_id(row): row})
             signer.require(MAPPINGS, row, sealed.envelopes)
-            return sealed
+            return _omit_removed_fields(signer, row, sealed)
         return None
 
     def put(

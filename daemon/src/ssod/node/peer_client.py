@@ -27,7 +27,7 @@ from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, N
 from ssod.node.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
-from ssod.schemas.local_copy import CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
@@ -221,6 +221,9 @@ class PeerClient:
 
     async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
         return await self._ask(server, "/v1/peer/copy/states", timeout, {"table": table, "keys": keys}, CopiedStates)
+
+    async def read_copied_authors(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedAuthors:
+        return await self._ask(server, "/v1/peer/copy/authors", timeout, {"table": table, "keys": keys}, CopiedAuthors)
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

@@ -8,7 +8,7 @@ from ssod.api.routing import route
 from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_repository import config_not_found_error
 from ssod.applications.service import ApplicationService
-from ssod.core.history import Version
+from ssod.core.history import ABSENT_STATES, Version
 from ssod.db.clock import from_microseconds
 from ssod.errors import ApplicationNotFound, ConfigNotFound, DatabaseUnavailable, MalformedRequest, OpenBaoFeatureNotSupported
 from ssod.history.service import EntryHistory, HistoryService
@@ -131,15 +131,15 @@ class OpenBaoKvMetadataRoutes(KvEngineRoutes):
 
 def listed_versions(history: EntryHistory) -> list[Version]:
     """The versions that clients see, newest first. A secret whose versions are all destroyed or expired is absent."""
-    versions = [each for each in history.versions if each.state not in {"expired", "missing"}]
+    versions = [each for each in history.versions if each.state not in ABSENT_STATES]
     return versions if any(each.state != "destroyed" for each in versions) else []
 
 
 def version_times(version: Version) -> schemas.VersionTimes:
     """Clients need a time, so an unknown one is the year 1970. For them, an unreadable version is a destroyed one."""
     return schemas.VersionTimes(
-        created_time=format_timestamp(from_microseconds(version.written.at if version.written else 0)),
-        deletion_time=format_timestamp(from_microseconds(version.deleted.at)) if version.deleted else "",
+        created_time=format_timestamp(from_microseconds(version.written.made_at if version.written else 0)),
+        deletion_time=format_timestamp(from_microseconds(version.deleted.made_at)) if version.deleted else "",
         destroyed=version.state in {"destroyed", "unreadable"},
     )
 

@@ -97,7 +97,8 @@ def _read_pair(connection: SigningConnection, key: ConfigKey) -> _Pair:
 
 def _decrypt(connection: SigningConnection, keyring: Keyring, key: ConfigKey, entry: StoredEntry) -> dict[str, str]:
     connection.signer.require(CONFIGS, *entry)
-    envelopes = read_live_application(connection, key.application).omit_deleting_fields(entry.envelopes)
+    envelopes = connection.signer.omit_removed_fields(CONFIGS, *entry)
+    envelopes = read_live_application(connection, key.application).omit_deleting_fields(envelopes)
     return {field: keyring.decrypt(config_place(*key, field), each).decode() for field, each in envelopes.items()}
 
 

@@ -10,6 +10,7 @@ from ssod.core.access import Caller
 from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import SYSTEM_CALLER
 from ssod.core.rights import CAUSE_DESCRIPTIONS, Cause, RowId
+from ssod.core.withdrawal_keys import RemovedField, find_records
 from ssod.db.changes import Change
 from ssod.db.pagination import Key
 from ssod.db.signing.tables import LARGE_TABLES, SIGNED_TABLES
@@ -42,7 +43,7 @@ class RightsMonitor(ServiceBase):
         self._news, self._announced = asyncio.Event(), asyncio.Event()
         self._reported: dict[RowId, Cause] = {}
         self._applied_withdrawals = self._rights.withdrawals
-        self._applied_generation = self._rights.decisions.generation
+        self._applied_repair = self._rights.decisions.settled
         self._applied_key_ids: frozenset[bytes] = frozenset()
         self._changes: set[Change] = set()
         self._cursors: dict[str, Key | None] = {}
@@ -68,10 +69,12 @@ class RightsMonitor(ServiceBase):
         new = dict(withdrawals.items() - applied.items()) if withdrawals is not applied else {}
         has_new_keys = not key_ids <= self._applied_key_ids
         self._applied_withdrawals, self._applied_key_ids = withdrawals, key_ids
-        applied_generation, self._applied_generation = self._applied_generation, self._rights.decisions.generation
-        is_decided = applied_generation != self._applied_generation
+        applied_repair, self._applied_repair = self._applied_repair, self._rights.decisions.settled
+        is_decided = applied_repair != self._applied_repair
         if is_decided and self._feed.is_connected:
             self._feed.mark_connected()  # any value may be served differently now, and nobody has announced that
+        removed = {each.application for each in find_records(new, RemovedField)}
+        self._feed.invalidate([Change(kind, name) for name in removed for kind in ("config", "mapping")])
         if new:
             await self._ledger_sync.publish_withdrawals()
         if not self._rights.is_checked or not (new or has_new_keys or is_decided):
@@ -165,7 +168,7 @@ class RightsMonitor(ServiceBase):
         for kind in ("config", "mapping"):
             keys: set[Key] = {(each.application, each.name) for each in changes if each.kind == kind and each.name}
             if applications := {each.application for each in changes if each.kind == kind and not each.name}:
-                keys |= {key for key in self._rights.seen_keys(kind) if not applications.isdisjoint({key[0], ""})}
+                keys |= {key for key in self._rights.list_seen(kind) if not applications.isdisjoint({key[0], ""})}
             remaining = iter(keys)
             while batch := list(itertools.islice(remaining, ROWS_PER_CHECK)):
                 with suppress(DatabaseUnavailable):  # DatabasePoller reports this

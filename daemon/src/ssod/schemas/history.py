@@ -8,7 +8,8 @@ from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Time
 
 class RecordedChange(ApiAnswer, frozen=True, kw_only=True):
     """`fields` are the names of what has changed, and `removed` those of them that have no value any more. `restored` is the old
-    version that came back. A grant to a unit has the kind `application`, and the name UNIT/CREDENTIAL.
+    version that came back. A grant to a unit has the kind `application`, and the name UNIT/CREDENTIAL. If a repair has written the
+    change back, `time` and `caller` are still those of the change, and `former_version` is the number that it had then.
     """
 
     time: Time
@@ -22,6 +23,8 @@ class RecordedChange(ApiAnswer, frozen=True, kw_only=True):
     server: str
     fields: list[str]
     removed: list[str] = []
+    written_back_at: Time | None = None
+    former_version: int | None = None
 
 
 class RecordedChanges(ApiAnswer, frozen=True, kw_only=True):

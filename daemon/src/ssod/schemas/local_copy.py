@@ -4,8 +4,8 @@ from ssod.schemas.base import ApiAnswer, Bytes, Time
 
 
 # `problem` says why this server would not serve after a start without the database. `warning` says why the copy gets old.
-# `newer_rows` are the configurations and rights that it has and the database lacks. `awaits_decision`: this server is
-# the master, and a server has found such rows since the last decision.
+# `newer_rows` are the configurations and rights that it has and the database lacks. `awaits_decision`: some server has
+# found such configurations since the last decision.
 class LocalCopy(ApiAnswer, frozen=True, kw_only=True):
     works: bool
     problem: str | None = None
@@ -17,26 +17,14 @@ class LocalCopy(ApiAnswer, frozen=True, kw_only=True):
     ends_at: Time | None = None
 
 
-def describe_copy_warnings(copy: LocalCopy) -> list[str]:
-    warnings = []
-    if copy.works and copy.warning:
-        warnings.append(f"its local copy is from {copy.current_at}, and gets old: {copy.warning}")
-    if copy.newer_rows:
-        warnings.append(
-            f"its local copy has configurations or rights that the database lacks ({copy.newer_rows:,}):"
-            " run `ssoctl database repair --newer-rows restore` on the master, or `discard` them"
-        )
-    elif copy.awaits_decision:
-        warnings.append(
-            "a server has found configurations that the database lacked, so some changes are refused:"
-            " run `ssoctl database repair --newer-rows restore` on the master"
-        )
-    return warnings
+def describe_copy_age(copy: LocalCopy) -> list[str]:
+    return [f"its local copy is from {copy.current_at}, and gets old: {copy.warning}"] if copy.works and copy.warning else []
 
 
 # `rows` are newer in a copy than in the database. Of `older` ones, a copy has a version that belongs into the history. `skipped`
 # ones cannot be written back. `deleted` and `destroyed` ones were removed after the state that the database has.
-# `silent_servers` may have more.
+# `silent_servers` may have more. Of `outdated` ones, a server has seen a newer version that no copy can write back.
+# `written_since` names the first ones that were written after the restore.
 class NewerRows(ApiAnswer, frozen=True, kw_only=True):
     rows: list[str] = []
     skipped: list[str] = []
@@ -44,6 +32,8 @@ class NewerRows(ApiAnswer, frozen=True, kw_only=True):
     silent_servers: list[str] = []
     older: list[str] = []
     destroyed: list[str] = []
+    outdated: list[str] = []
+    written_since: list[str] = []
 
     @property
     def needs_decision(self) -> bool:
@@ -76,6 +66,19 @@ class CopiedState(ApiAnswer, frozen=True, kw_only=True):
 class CopiedStates(ApiAnswer, frozen=True, kw_only=True):
     states: list[list[CopiedState]]
     has_rows_to_re_encrypt: bool
+
+
+# `at` names the state, as in CopiedState. The last two fields are those of an Origin (core/history.py).
+class CopiedAuthor(ApiAnswer, frozen=True, kw_only=True):
+    at: int
+    caller: str
+    server: str
+    first_version: int
+    made_at: int
+
+
+class CopiedAuthors(ApiAnswer, frozen=True, kw_only=True):
+    authors: list[CopiedAuthor]
 
 
 # For release 0.3.0: the newest state of each row.

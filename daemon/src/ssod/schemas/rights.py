@@ -8,12 +8,13 @@ from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer
 
 class RightsStatus(ApiAnswer, frozen=True, kw_only=True):
     """`checked`: this server checks the signatures of rows. `ever_checked`: some server of the environment has done so.
-    `rejected`: how many rows this server rejects.
+    `rejected`: how many rows this server rejects. `put_back` of them are signed, but older than what it knows.
     """
 
     checked: bool
     ever_checked: bool
     rejected: int
+    put_back: int = 0
     sentence: str | None = None
 
 

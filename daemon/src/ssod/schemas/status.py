@@ -7,8 +7,9 @@ import msgspec
 from ssod.core.backups import BackupFileState
 from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK
 from ssod.core.ha.state import Attachment, Mastership
+from ssod.core.rights import LOST_CHANGES
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
-from ssod.schemas.local_copy import LocalCopy, describe_copy_warnings
+from ssod.schemas.local_copy import LocalCopy, describe_copy_age
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
 from ssod.schemas.pending import ForgottenChanges
 from ssod.schemas.repair import Rollback
@@ -164,4 +165,5 @@ def describe_copy_concerns(status: Status) -> list[str]:
     if copy is None or status.rights is None or not status.rights.checked:
         return []
     problems = [] if copy.works else [f"it would not work without the database, because {copy.problem}"]
-    return problems + describe_copy_warnings(copy)
+    losses = [f"the SSO database has lost {LOST_CHANGES}"] if copy.newer_rows or copy.awaits_decision else []
+    return problems + describe_copy_age(copy) + losses

@@ -221,7 +221,7 @@ function showServer(page) {
   const { server, database } = page.status, certificate = server.certificate;
   const which = certificate.expiring_authority === "" ? "" : ` (the CA ${certificate.expiring_authority})`;
   const left = (certificate.days_left < 0 ? `${SIGNS.alarm} EXPIRED` : `${certificate.days_left} days left`) + which;
-  const rights = page.status.rights;
+  const { rights, local_copy: copy } = page.status;
   const others = server.held_key_ids.filter((each) => each !== server.key_id);
   facts($("server"), [
     ["encrypts", server.can_encrypt ? `${SIGNS.well} yes` : `${SIGNS.alarm} no`],
@@ -236,7 +236,8 @@ function showServer(page) {
     ["certificate", `until ${clock(server.certificate_expires_at)}, ${left}${certificate.revoked ? ", REVOKED" : ""}`],
     ["database", `${database.kind}, ${database.reachable ? "reachable" : `${SIGNS.alarm} NOT reachable: ${database.detail ?? "not asked yet"}`}`],
     ["rights", rights.checked ? "checked" : `${SIGNS.warning} NOT checked: whoever can write to the SSO database can get values and the keyring`],
-    ["rows rejected", rights.rejected ? `${SIGNS.alarm} ${rights.rejected}: see ssoctl rights check` : null],
+    ["rows rejected", rights.rejected > rights.put_back ? `${SIGNS.alarm} ${rights.rejected - rights.put_back}: see ssoctl rights check` : null],
+    ["database has lost", rights.put_back || copy?.newer_rows || copy?.awaits_decision ? `${SIGNS.alarm} changes of values or rights: see docs/runbooks/rolled-back.md` : null],
     ["ssod", server.version],
   ]);
 }

@@ -14,6 +14,7 @@ from ssod.core.backups import is_backup_file_lost
 from ssod.core.durations import format_unix_time
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
+from ssod.core.rights import PUT_BACK_CAUSES
 from ssod.db.collation import find_collation_problem
 from ssod.db.records import Environment
 from ssod.db.schema_version import find_schema_incompatibility
@@ -163,7 +164,8 @@ class StatusReporter(ServiceBase):
             rights=RightsStatus(
                 checked=node.rights.is_checked,
                 ever_checked=node.ledger.has_checked_rights,
-                rejected=len(node.rights.problems),
+                rejected=len(problems := node.rights.problems),
+                put_back=sum(each in PUT_BACK_CAUSES for each in problems.values()),
                 sentence=node.rights.describe(),
             ),
             snapshots=self._snapshots.status,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import status_document
@@ -14,7 +15,7 @@ def test_repair_fails_and_lists_its_changes_if_a_secret_is_missing(fake: FakeSso
     repaired = {"changed": True, "repaired": ["the revocation of s1"]}
     fake.answers["POST /v1/master/repair"] = repaired | {"lost": [ROTATION], "missing_key_ids": [KEY]}
     result = ssoctl("database", "repair")
-    assert (result.code, result.out.splitlines()[0]) == (1, "wrote back the revocation of s1")
+    assert (result.code, result.out.splitlines()[:2]) == (1, ["What comes back:", "  wrote back the revocation of s1"])
     assert f"no server that answers has the master secret {KEY}" in result.err
 
 
@@ -22,7 +23,33 @@ def test_restore_names_a_silent_server_and_the_next_step(fake: FakeSsod, ssoctl:
     newer = {"rows": [], "skipped": [], "deleted": [], "silent_servers": ["m2"]}
     fake.answers["POST /v1/master/repair"] = {"changed": False, "repaired": [], "lost": [], "missing_key_ids": [], "newer": newer}
     printed = ssoctl("database", "repair", "--newer-rows", "restore").out
-    assert "the local copies of m2 could not be read, and may have newer rows\nnext: repeat this when they are back" in printed
+    assert "the local copy of m2 could not be read: it may have newer values. Repeat this when it is back" in printed
+
+
+def test_report_has_three_lists(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    newer = {"rows": ["configuration a/db"], "outdated": ["mapping erp/user:bob"], "written_since": ["configuration a/api"]}
+    fake.answers["POST /v1/master/repair"] = {"changed": True, "repaired": [], "lost": [], "missing_key_ids": [], "newer": newer}
+    lists = [each.splitlines() for each in ssoctl("database", "repair", "--newer-rows", "restore", "--dry-run").out.split("\n\n")]
+    assert [(each[0], each[1].partition(": ")[0]) for each in lists[:3]] == [
+        ("What comes back:", "  would write back the newer configuration a/db"),
+        ("What was written since the restore, and stays:", "  configuration a/api"),
+        ("What you must repeat by hand:", "  mapping erp/user:bob"),
+    ]
+
+
+@pytest.mark.parametrize(
+    "noticed",
+    [
+        {"local_copy": {"works": True, "newer_rows": 2}},
+        {"local_copy": {"works": True, "awaits_decision": True}},
+        {"rights": {"checked": True, "ever_checked": True, "rejected": 1, "put_back": 1}},
+    ],
+)
+def test_every_sign_of_a_restore_leads_to_one_runbook(fake: FakeSsod, ssoctl: Ssoctl, noticed: dict[str, object]) -> None:
+    fake.answers["GET /v1/status"] = status_document() | noticed
+    printed = " ".join(ssoctl("status").out.split())
+    assert "DATABASE HAS LOST changes of values or rights: see docs/runbooks/rolled-back.md" in printed
+    assert ("ROWS REJECTED" in printed, "LOCAL COPY" in printed) == (False, False)
 
 
 def test_status_lists_every_loss_and_missing_secret(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -30,4 +57,4 @@ def test_status_lists_every_loss_and_missing_secret(fake: FakeSsod, ssoctl: Ssoc
         "rollback": {"lost": [ROTATION], "missing_key_ids": [KEY], "sentence": "x"}
     }
     lines = [" ".join(line.split()) for line in ssoctl("status").out.splitlines()]
-    assert {f"DATABASE HAS LOST {ROTATION}", f"MISSING SECRET {KEY}"} <= set(lines)
+    assert {f"DATABASE HAS LOST {ROTATION}: see docs/runbooks/rolled-back.md", f"MISSING SECRET {KEY}"} <= set(lines)

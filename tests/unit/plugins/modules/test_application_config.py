@@ -238,7 +238,7 @@ def test_parallel_write_fails_the_task_only_if_it_would_be_overwritten(rig: Rig,
 @pytest.mark.parametrize("check", [True, False])
 def test_task_warns_of_a_removed_masked_field_and_an_overwritten_rollback(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
-    written |= {"action": "rollback", "version": 1, "restored": 1, "fields": [], "removed": []}
+    written |= {"action": "rollback", "version": 1, "restored": 1, "fields": [], "removed": [], "written_back_at": None, "former_version": None}
     versions = [{"version": 1, "state": "kept", "written": written, "deleted": None, "destroyed": None}]
     ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = {**ssod.get_config_history("payroll", "gateway"), "versions": versions}
     warnings = str(rig.run("application_config", check=check, **GATEWAY, properties={"port": "1"})["warnings"])
@@ -257,7 +257,7 @@ def test_server_without_a_history_gets_its_write(rig: Rig, ssod: FakeSsod) -> No
 @pytest.mark.parametrize("state", ["kept", "destroyed"])
 def test_task_warns_if_the_history_has_a_value_for_a_generated_field(rig: Rig, ssod: FakeSsod, state: str) -> None:
     written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
-    written |= {"action": "change", "version": 2, "restored": None, "fields": ["port"], "removed": ["port"]}
+    written |= {"action": "change", "version": 2, "restored": None, "fields": ["port"], "removed": ["port"], "written_back_at": None, "former_version": None}
     versions = [{"version": 2, "state": "current", "written": written}, {"version": 1, "state": state, "written": None}]
     history = {**ssod.get_config_history("payroll", "gateway"), "versions": [{**each, "deleted": None, "destroyed": None} for each in versions]}
     ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = history

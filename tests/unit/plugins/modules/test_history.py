@@ -30,6 +30,7 @@ def page(following: str | None = None, **fields: t.Any) -> dict[str, t.Any]:
 
 def change(number: int, **fields: t.Any) -> dict[str, t.Any]:
     where = {"time": TIME, "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
+    where |= {"written_back_at": None, "former_version": None}
     return {**where, "action": "change", "version": number, "restored": None, "fields": ["password"], "removed": [], **fields}
 
 

@@ -81,7 +81,7 @@ def test_features_that_are_off_need_no_attention() -> None:
         ("m2.__sso_health.rights", None, "does not check"),
         ("m2.__sso_health.local_copy.works", False, "local copy"),
         ("m2.__sso_health.local_copy.warning", "no space", "no space"),
-        ("m2.__sso_health.local_copy.newer_rows", 2, "that the database lacks"),
+        ("m2.__sso_health.local_copy.newer_rows", 2, "docs/runbooks/rolled-back.md"),
         ("m1.__sso_health.server.mastership", "inactive", "no active master"),
         ("m1.__sso_health.environment", None, "no active master"),
         ("m1.__sso_health.environment.backup_verified_at", None, "no verified backup"),

@@ -102,7 +102,7 @@ def _print_history(history: History) -> None:
     echo("")
     states = {each.state for each in history.versions}
     for state, why in WHY_VERSION_IS_GONE.items():
-        if state in states & {"unreadable", "missing"}:
+        if state in states & {"unreadable", "missing", "lost", "moved"}:
             echo(f"{state}: the version {why}")
     echo(f"{history.application} keeps {describe_limits(history.limits)}")
 

@@ -40,7 +40,9 @@ def describe_change(change: RecordedChange) -> str:
     source = f" to version {change.restored}" if change.action == "rollback" and change.restored else ""
     written = ", ".join(each for each in change.fields if each not in change.removed)
     parts = [f"{change.action}{source}{': ' if written else ''}{written}"] if written or source or not change.removed else []
-    return "; ".join([*parts, *([f"remove: {', '.join(change.removed)}"] if change.removed else [])])
+    parts += [f"remove: {', '.join(change.removed)}"] if change.removed else []
+    parts += [f"written back at {change.written_back_at}"] if change.written_back_at else []
+    return "; ".join([*parts, *([f"it was version {change.former_version}"] if change.former_version else [])])
 
 
 def describe_restored(entry: RestoredEntry, *, dry_run: bool) -> str:
@@ -56,5 +58,5 @@ def describe_restored(entry: RestoredEntry, *, dry_run: bool) -> str:
         parts[0] += " as a new version" if dry_run else f" as version {entry.version}"
         parts += [f"changed: {', '.join(entry.fields)}"] if entry.fields else []
     if entry.left_out:
-        parts.append(f"left out, because the application has no such field: {', '.join(entry.left_out)}")
+        parts.append(f"left out, because its field was removed: {', '.join(entry.left_out)}")
     return "; ".join([*parts, *([f"WARNING: {entry.warning}"] if entry.warning else [])])

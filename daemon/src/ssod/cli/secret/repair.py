@@ -28,8 +28,8 @@ def repair(
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
-    """After a restore or a failover of the database, write back the rotations, prunes and revocations that it has lost. Run this on
-    the master. If the database has lost a change of master too, this server becomes the master.
+    """After a restore or a failover of the database, write back what it has lost, and list what you must repeat by hand. Run this
+    on the master. If the database has lost a change of master too, this server becomes the master.
     """
     client, path = get_session(context).client, api_path("master", "repair")
     body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows else {})}  # an older ssod knows no choice
@@ -39,8 +39,7 @@ def repair(
     if as_json:
         print_indented_json(response.raw)
     else:
-        _print_newer_rows(result.newer or NewerRows(), newer_rows, dry_run=dry_run)
-        _print_repair_result(result, dry_run=dry_run)
+        _print_report(result, newer_rows, dry_run=dry_run)
     if result.lost or result.missing_key_ids:
         raise CliError(
             "the repair is not complete",
@@ -58,39 +57,51 @@ def repair(
         )
 
 
-def _print_newer_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_run: bool) -> None:
-    done = {"restore": "wrote back", "discard": "discarded"}
-    verb = ({"restore": "would write back", "discard": "would discard"} if dry_run else done).get(choice or "keep")
-    for each in newer.rows:
-        echo(f"{verb} the newer {each}" if verb else f"a local copy has a newer {each}")
-    for each in newer.older:
-        echo(f"{verb or 'a local copy has'} a version for the history of {each}")
-    for each in newer.skipped:
-        echo(f"{verb} {each.partition(': ')[0]}" if choice == "discard" else f"NOT written back: {each}")
-    for each in newer.deleted:
-        echo(f"the database has the {each}, which was deleted later: delete it again if it must go")
-    for each in newer.destroyed:
-        again = "would destroy" if dry_run else "destroyed"
-        echo(f"{again} {each} again" if choice == "restore" else f"the database has {each}, which was destroyed later")
-    if newer.silent_servers:
-        also = f", which {'would be' if dry_run else 'are'} discarded too" if choice == "discard" else ""
-        echo(f"the local copies of {', '.join(newer.silent_servers)} could not be read, and may have newer rows{also}")
-    if choice == "restore" and newer.silent_servers:
-        echo("next: repeat this when they are back. They keep their newer rows, and their status warns of them")
-        echo("if they are gone for good, remove them and repeat this. Programs then lose the values that only they had")
-    if choice is None and (newer.needs_decision or newer.silent_servers):
-        echo("programs go on getting the newer rows until you decide")
-    if (choice is None and (newer.needs_decision or newer.silent_servers)) or (choice == "keep" and (newer.rows or newer.older)):
+def _print_report(result: Repaired, choice: NewerRowsChoice | None, *, dry_run: bool) -> None:
+    newer = result.newer or NewerRows()
+    returning = [f"{'would write' if dry_run else 'wrote'} back {each}" for each in result.repaired]
+    copied = _list_copied_rows(newer, choice, dry_run=dry_run)
+    _print_list("What comes back:", returning + copied if choice == "restore" else returning)
+    if copied and choice != "restore":
+        _print_list("What is given up:" if choice == "discard" else "What only the local copies have:", copied)
+    if newer.needs_decision or newer.outdated:
+        _print_list("What was written since the restore, and stays:", newer.written_since)
+    _print_list("What you must repeat by hand:", _list_manual_steps(newer, choice))
+    if choice in {"keep", "discard"}:
+        echo(f"programs {'would get' if dry_run else 'get'} the database's values, even if they have had newer ones")
+    elif choice is None and newer.needs_decision:
+        echo("programs go on getting the newer values until you decide")
+    if newer.needs_decision and (choice is None or (choice == "keep" and copied)):
         echo("next: run this with --newer-rows restore, or with --newer-rows discard if you went back on purpose")
+    elif result.repaired and not dry_run:
+        echo("next: run backup_secret.yml")
+    elif not result.changed and not result.lost and not newer.needs_decision:
+        echo("the database has every change that the servers remember: unchanged")
 
 
-def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
-    for each in result.repaired:
-        echo(f"{'would write' if dry_run else 'wrote'} back {each}")
-    if not result.changed and not result.lost and not (result.newer and result.newer.needs_decision):
-        echo("the servers cannot tell whether the SSO database has lost values, mappings or new rights")
-        if not (result.newer and result.newer.silent_servers):
-            echo(f"a client that has a newer value {'would go' if dry_run else 'goes'} back to that of the database")
-        echo("it has every rotation, revocation and withdrawal that the servers remember: unchanged")
-    elif result.changed and not dry_run:
-        echo("next: run backup_secret.yml, and repeat all other changes since the moment to which the database went back")
+def _print_list(heading: str, lines: list[str]) -> None:
+    for each in (heading, *(f"  {line}" for line in lines or ["nothing"]), ""):
+        echo(each)
+
+
+def _list_copied_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_run: bool) -> list[str]:
+    verbs = {"restore": ("wrote back", "would write back"), "discard": ("discarded", "would discard")}
+    verb = verbs[choice][dry_run] if choice is not None and choice in verbs else None
+    return [
+        *(f"{verb} the newer {each}" if verb else f"a local copy has a newer {each}" for each in newer.rows),
+        *(f"{verb or 'a local copy has'} a version for the history of {each}; its current one stays" for each in newer.older),
+        *(f"{verb} {each.partition(': ')[0]}" for each in newer.skipped if choice == "discard"),
+        *(f"{'would destroy' if dry_run else 'destroyed'} {each} again" for each in newer.destroyed if choice == "restore"),
+    ]
+
+
+def _list_manual_steps(newer: NewerRows, choice: NewerRowsChoice | None) -> list[str]:
+    later = "its newer values are discarded too" if choice == "discard" else "it may have newer values. Repeat this when it is back"
+    return [
+        *(f"{each}: its last change is lost. After the repair, the database's older state counts" for each in newer.outdated),
+        *(f"the database has the {each}, which was deleted later: delete it again if it must go" for each in newer.deleted),
+        *(f"the database has {each}, which was destroyed later" for each in newer.destroyed if choice != "restore"),
+        *(f"NOT written back: {each}" for each in newer.skipped if choice != "discard"),
+        *(f"the local copy of {each} could not be read: {later}" for each in newer.silent_servers),
+        "any lost change that no server remembers, such as that of a mapping that nobody has used",
+    ]

@@ -11,8 +11,10 @@ from ssod.cli.common.tables import build_table, format_key_id, format_number, fo
 from ssod.cli.server.cluster import Obstacle, lacks_quorum
 from ssod.core.backups import is_backup_file_lost
 from ssod.core.ha import staleness
-from ssod.schemas.local_copy import describe_copy_warnings
+from ssod.core.rights import LOST_CHANGES, ROLLED_BACK_RUNBOOK
+from ssod.schemas.local_copy import describe_copy_age
 from ssod.schemas.pending import describe_forgotten_changes
+from ssod.schemas.repair import Rollback
 from ssod.schemas.rights import RightsStatus
 from ssod.schemas.servers import Server
 from ssod.schemas.snapshots import describe_loss, describe_place
@@ -45,14 +47,21 @@ def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     rows += _local_copy_status_rows(status)
     rows += [("SORT ORDER CHANGED", database.collation_problem)] if database.collation_problem else []
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
-    if status.rollback is not None:
-        rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
-        rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
+    rows += _restore_status_rows(status)
     rows += _rights_status_rows(status.rights) + _environment_status_rows(environment) + _takeover_status_rows(status)
     rows += _snapshot_status_rows(status)
     rows += [("PENDING", each) for each in describe_forgotten_changes(status.forgotten_changes)]
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
+
+
+def _restore_status_rows(status: Status) -> list[tuple[str, str | None]]:
+    """Each server notices a restore in its own way, and all must name the same cause."""
+    rollback, copy = status.rollback or Rollback(), status.local_copy
+    lost = [f"{each}: see {ROLLED_BACK_RUNBOOK}" for each in rollback.lost]
+    if (copy and (copy.newer_rows or copy.awaits_decision)) or (status.rights and status.rights.put_back):
+        lost.append(LOST_CHANGES)
+    return [*(("DATABASE HAS LOST", each) for each in lost), *(("MISSING SECRET", each) for each in rollback.missing_key_ids)]
 
 
 def _local_copy_status_rows(status: Status) -> list[tuple[str, str | None]]:
@@ -66,7 +75,7 @@ def _local_copy_status_rows(status: Status) -> list[tuple[str, str | None]]:
         row = "without the database", f"starts, and serves {copy.configurations:,} configuration{'s' * (copy.configurations != 1)}"
     else:
         row = "without the database", f"serving the copy of {copy.current_at}; it ends at {copy.ends_at}"
-    return [row, *(("LOCAL COPY", each) for each in describe_copy_warnings(copy))]
+    return [row, *(("LOCAL COPY", each) for each in describe_copy_age(copy))]
 
 
 def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:
@@ -95,8 +104,8 @@ def _rights_status_rows(rights: RightsStatus | None) -> list[tuple[str, str | No
     rows: list[tuple[str, str | None]] = [
         ("rights", "checked") if rights.checked else ("RIGHTS NOT CHECKED", unchecked_rights_warning(rights))
     ]
-    if rights.rejected:
-        rows.append(("ROWS REJECTED", f"{rights.rejected:,}: see `ssoctl rights check` and docs/runbooks/rows-rejected.md"))
+    if forged := rights.rejected - rights.put_back:
+        rows.append(("ROWS REJECTED", f"{forged:,}: see `ssoctl rights check` and docs/runbooks/rows-rejected.md"))
     return rows
 
 

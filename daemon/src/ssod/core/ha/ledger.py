@@ -64,8 +64,8 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
     """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch.
 
     The last four fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
-    `repairs` is the generation (core/newest.py): it rises whenever an administrator decides about a restored database. `discards`
-    rises with it if the local copies must forget their lost rows. It is not in the digest, which must agree with that of 0.2.0.
+    `repairs` is the generation (core/newest.py): it rises with each `keep` or `discard` after a restore. `discards` rises with
+    the latter. It is not in the digest, which must agree with that of 0.2.0.
     """
 
     environment: str = ""

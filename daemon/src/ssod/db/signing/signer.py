@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
 from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
+from ssod.core.history import Author
 from ssod.core.newest import Known, Record, RowState, SignedRow, choose, find_name_holder, find_newer
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
@@ -22,6 +23,7 @@ from ssod.core.rights import (
     rejected_row_error,
     row_right,
 )
+from ssod.core.withdrawal_keys import RemovedField, to_key
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts, SignedTable
 from ssod.errors import Rejected, SsodError
@@ -107,7 +109,7 @@ class RowSigner:
         if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
             return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
         newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
-        if (newer := self._newer.get(row_id)) is not None and newer.rank >= self.decisions.generation:
+        if (newer := self._newer.get(row_id)) is not None and self.is_served(newer):
             newest = max(newest, newer.stamp)
         withdrawals = self._withdrawals.get(keyring.environment, {})
         return judge_age(signature, table.rights_of(row), withdrawals, 0 if self.is_copying else newest)
@@ -118,6 +120,15 @@ class RowSigner:
             return 0
         signature = self._open(self.keyring, table.row_id(row), row["signature"])
         return signature.signed_at if signature is not None else 0
+
+    def omit_removed_fields(self, table: SignedTable, row: Columns, values: Envelopes) -> dict[str, bytes]:
+        """The values of a checked row that count. A restore can bring back the value of a field that was removed since. Whoever may
+        read a later field with that name must not get it.
+        """
+        application = row["application"]
+        stamp = self.read_stamp(table, row) if any(self.decisions.find_removal(application, each) for each in values) else 0
+        removed = self.decisions.find_removed_fields(application, values, stamp)
+        return {field: each for field, each in values.items() if field not in removed}
 
     def recall(
         self,
@@ -147,8 +158,8 @@ class RowSigner:
 
     def _find_newer(self, table: SignedTable, row: RowId, known: Known) -> RowState | None:
         identity = known.owner if table.values is not None else find_name_holder(row, known, self.decisions)
-        served = choose(known, self.decisions.generation, identity)
-        return find_newer(known, self.decisions.generation, identity) if served is known.mirror or served is None else served
+        served = choose(known, self.decisions, identity)
+        return find_newer(known, self.decisions, identity) if served is known.mirror or served is None else served
 
     def may_have_newer(self, applications: Iterable[str]) -> bool:
         """False if `recall` would almost certainly find no entry of these applications. This does not wait for the copy's disk."""
@@ -156,7 +167,7 @@ class RowSigner:
 
     def is_served(self, state: RowState | None) -> bool:
         """Whether readers get this result of `recall` instead of the database's row."""
-        return state is not None and state.rank >= self.decisions.generation
+        return state is not None and self.decisions.is_undecided(state)
 
     def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
         try:
@@ -238,7 +249,8 @@ class RowSigner:
             signed_at = self._copied_stamps[row_id]
         else:
             # A signature must be newer than all that it replaces, even if a clock has gone back.
-            signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights)))
+            removals = [self.decisions.find_removal(row_id.key[0], each) for each in values]
+            signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights), *removals))
             renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
             self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
         signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values, known))
@@ -291,6 +303,15 @@ class RowSigner:
             self._new_withdrawals |= dict.fromkeys(rights, Withdrawal(newest, True))
         return newest
 
+    def remove_fields(self, application: str, fields: Iterable[str], time: int) -> None:
+        """The values that were written to these fields until `time` no longer count. Unlike `withdraw`, this ignores the host's
+        clock. If that were ahead, the next value of a new field with the same name would not count either.
+        """
+        lost = self.decisions.list_lost_fields(application)
+        for each in () if self.is_copying else fields:
+            at = max(time, self.decisions.find_loss(application), lost.get(each, 0))
+            self._new_withdrawals[to_key(RemovedField(application, each))] = Withdrawal(at, True)
+
     @cached_property
     def lost_rights(self) -> dict[str, int]:
         """See `Decisions.list_lost_rights`."""
@@ -321,11 +342,11 @@ class RowSigner:
     def _now(self) -> int:
         return int((self._database_time or self.state.host.utc_now().timestamp()) * 1_000_000)
 
-    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record) -> RowState | None:
+    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record, author: Author) -> RowState | None:
         """Give a row that this transaction has signed to the local copy, after the commit."""
         if row_id in self._written and not self._only_if_seen:
             stamp = self._written[row_id].signed_at
-            self._to_remember[row_id] = RowState(stamp, max(stamp, self.decisions.generation), identity, record, row)
+            self._to_remember[row_id] = RowState(stamp, max(stamp, self.decisions.settled), identity, record, row, author=author)
         return self._to_remember.get(row_id)
 
     def commit(self) -> None:

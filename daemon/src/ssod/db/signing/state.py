@@ -10,9 +10,11 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.lost_changes import HINT_FIND_MISSING_SECRET
-from ssod.core.newest import FIRST_GENERATION, LOSS_PREFIX, Decisions, Known, RowState
+from ssod.core.newest import FIRST_GENERATION, Decisions, Known, RowState, find_last_repair
 from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
+from ssod.core.withdrawal_keys import LostConfigsOf, find_records
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import NoKeyring, Unavailable
 
@@ -118,7 +120,7 @@ class RightsState:
         self.has_heard_of_losses = False  # while it is false, a frequent read need not call `find_unknown_loss`
         self.sequence = 0
         self.lost_rows = LostRows()
-        self._generations = FIRST_GENERATION, 0
+        self._generations = FIRST_GENERATION, FIRST_GENERATION, 0
         self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
         self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
         self._forgotten_at = 0
@@ -159,8 +161,9 @@ class RightsState:
     def decisions(self) -> Decisions:
         return Decisions(*self._generations, self.withdrawals)
 
-    def set_generation(self, generation: int, discarded_before: int) -> None:
-        self._generations = max(generation, FIRST_GENERATION), discarded_before
+    def set_decisions(self, ledger: Ledger) -> None:
+        generation = max(ledger.repairs, FIRST_GENERATION)
+        self._generations = generation, find_last_repair(generation, ledger.withdrawals), ledger.discards
 
     def use_lost_rows(self, lost_rows: LostRows) -> None:
         self.lost_rows = lost_rows
@@ -170,7 +173,7 @@ class RightsState:
             before = self.withdrawals_by_environment.get(environment, {})
             merged = merge_withdrawals(before, withdrawals)
             if merged is not before:
-                self.has_heard_of_losses |= any(key.startswith(LOSS_PREFIX) for key in withdrawals)
+                self.has_heard_of_losses |= any(find_records(withdrawals, LostConfigsOf))
             self.withdrawals_by_environment = self.withdrawals_by_environment | {environment: merged}
         if merged is not before:
             self._on_news()
@@ -179,9 +182,9 @@ class RightsState:
         with self._lock:
             return self._seen[row.table].get(row.key)
 
-    def seen_keys(self, table: str) -> list[tuple[str, ...]]:
+    def list_seen(self, table: str) -> dict[tuple[str, ...], SeenRow]:
         with self._lock:
-            return list(self._seen[table])
+            return dict(self._seen[table])
 
     def remember(self, row: RowId, signature: Signature, read_at: int, *, only_if_seen: bool = False) -> None:
         """`read_at` is the `sequence` from before the row was read."""
