@@ -98,10 +98,13 @@ def _list_copied_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_r
 def _list_manual_steps(newer: NewerRows, choice: NewerRowsChoice | None) -> list[str]:
     later = "its newer values are discarded too" if choice == "discard" else "it may have newer values. Repeat this when it is back"
     return [
-        *(f"{each}: its last change is lost. After the repair, the database's older state counts" for each in newer.outdated),
+        *(
+            f"{each}: its last change is lost. After the repair, the older state counts, even if you had disabled it"
+            for each in newer.outdated
+        ),
         *(f"the database has the {each}, which was deleted later: delete it again if it must go" for each in newer.deleted),
         *(f"the database has {each}, which was destroyed later" for each in newer.destroyed if choice != "restore"),
         *(f"NOT written back: {each}" for each in newer.skipped if choice != "discard"),
         *(f"the local copy of {each} could not be read: {later}" for each in newer.silent_servers),
-        "any lost change that no server remembers, such as that of a mapping that nobody has used",
+        "other changes of mappings since the time of the dump: the servers remember only those that they have used",
     ]
