@@ -100,10 +100,11 @@ def record_replacement(
         attributes=application_to_row(before, before.version),
         grants=add_grant_deletions(history, before.name, deleting),
     )
-    if fields := set(deleting) - {ALL_DATA_MARKER}:
-        history.connection.signer.remove_fields(before.name, fields, history.next_time())
     change = change._replace(current=before.version, content=None if before.rejected else content)
-    return history.record(before, "application", change, newest or _read_newest(history.connection, [before.name])[before.name])
+    version = history.record(before, "application", change, newest or _read_newest(history.connection, [before.name])[before.name])
+    if fields := set(deleting) - {ALL_DATA_MARKER}:
+        history.connection.signer.remove_fields(before.name, fields, history.last_time)
+    return version
 
 
 def insert_applications(
