@@ -57,7 +57,7 @@ def test_target_is_certain_only_if_the_records_have_no_gap(
     first: ChangeRecord, before: tuple[Action | None, int | None], expected: Target
 ) -> None:
     target = target_at_time(ChangesSince(first, first, *before, has_change_by_own_user=False), TIME)
-    assert target._replace(spares_pending=False, period=expected.period) == expected
+    assert target._replace(spares_pending=False) == expected
 
 
 @pytest.mark.parametrize(("written_before", "action"), [(TIME, "rollback"), (TIME - 1, "skip")])

@@ -15,7 +15,9 @@ from ssod.core.newest import NewerRowsChoice
 from ssod.core.restore import LOST_IN_RESTORE
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
-from ssod.errors import RollbackRefused
+from ssod.db.signing.tables import CONFIGS
+from ssod.errors import NotMaster, RollbackRefused
+from ssod.export.export_repository import _live_rows_with_values
 from ssod.schemas.applications import ApplicationType
 from ssod.schemas.local_copy import NewerRows
 
@@ -82,6 +84,60 @@ def test_neither_a_merge_nor_a_rollback_gives_a_removed_value_to_the_later_field
         await m1.history.rollback(ADMIN, config("db"), 1, None, dry_run=False)  # whoever names the version wants all of it
         await site.catch_up()
         assert await password(m1) == "old"
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("way", ["rollback", "undelete", "undelete of the application", "export"])
+def test_no_other_way_gives_a_removed_value_to_the_later_field(on_site: OnSite, way: str) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], await dump_with_old_password(site)
+        await define(m1, "store", fields=FIELDS[:1])
+        await put_back(site, snapshot)
+        await repair(site, "discard")
+        if way == "rollback":
+            await write(m1, "db", {"host": "typo"}, merge=True)
+            await m1.history.rollback(ADMIN, config("db"), None, None, dry_run=False)
+        elif way == "undelete":
+            await m1.config_writer.delete(ADMIN, "store", "db", dry_run=False)
+            await m1.history.undelete(ADMIN, config("db"), dry_run=False)
+        elif way == "export":
+            with m1.database.read_only_connection() as connection:
+                assert [list(each) for _key, _row, each in _live_rows_with_values(connection, CONFIGS, None, 9)] == [["host"]]
+        else:
+            await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+            await roll_back(m1, "store", None)
+        await site.catch_up()
+        assert await values(m1) == {"host": "h"}
+
+    on_site(scenario)
+
+
+@pytest.mark.parametrize("is_undone_first", [True, False])
+def test_rollback_to_before_a_removal_makes_the_values_count_again(on_site: OnSite, is_undone_first: bool) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot, moment = site["m1"], await dump_with_old_password(site), now()
+        await define(m1, "store", fields=FIELDS[:1])
+        if is_undone_first:
+            await roll_back(m1, "store", moment)
+        await put_back(site, snapshot)
+        await repair(site, "discard")
+        changes = (await roll_back(m1, "store", moment)).changes
+        assert changes == ["the values of field password from before its removal count again"] * (not is_undone_first)
+        await site.catch_up()
+        assert [await password(each) for each in site.running.values()] == ["old"] * 3
+
+    on_site(scenario)
+
+
+def test_removal_whose_commit_may_have_failed_hides_no_value(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await dump_with_old_password(site)
+        signer = site["m1"].database.new_signer()
+        signer.remove_fields("store", ["password"], now())
+        signer.commit_withdrawals()
+        await site.catch_up()
+        assert await password(site["m1"]) == "old"
 
     on_site(scenario)
 
@@ -196,6 +252,34 @@ def test_rollback_to_a_time_that_was_lost_uses_the_real_times_and_skips_what_is_
     on_site(scenario)
 
 
+def test_rollback_skips_lost_versions_that_later_writes_have_replaced(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], await dump_with_old_password(site)
+        await define(m1, "store", users=(USER.caller.name, BOB.caller.name))
+        for number in range(12):
+            await write(m1, "db", {"password": f"lost {number}"})
+        moment = now()
+        await put_back(site, snapshot)
+        await define(m1, "store", users=(USER.caller.name, BOB.caller.name), contact="since")
+        await write(m1, "db", {"password": "since"})
+        await repair(site, "discard")
+        page = await roll_back(m1, "store", moment)
+        assert (page.changes, page.problems) == ([], [f"the definition: {LOST_IN_RESTORE}"])
+        assert [each.step.problem for each in page.entries] == [LOST_IN_RESTORE]
+
+    on_site(scenario)
+
+
+def test_repair_finds_nothing_after_ordinary_deletions(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await dump_with_old_password(site)
+        await site["m1"].applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        await site.catch_up()
+        assert await repair(site, "restore", dry_run=True) == NewerRows()
+
+    on_site(scenario)
+
+
 def test_rollback_of_an_application_that_came_back_as_a_whole_is_refused(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         snapshot = site.snapshot()
@@ -223,6 +307,9 @@ def test_report_names_later_writes_and_the_mappings_that_another_server_knows_to
         expected = NewerRows(
             rows=["configuration store/db"], outdated=["mapping people/user:ann"], written_since=["configuration store/since"]
         )
+        assert await outcome(site["s1"].credentials.look_up_own(USER, "people")) == "RowNotTrusted"
+        with pytest.raises(NotMaster):
+            await site["s1"].repair.repair(ADMIN, dry_run=False)
         assert await repair(site, "restore", dry_run=True) == expected
         assert await repair(site, "restore") == expected
         assert await repair(site, "restore") == NewerRows()

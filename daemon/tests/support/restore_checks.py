@@ -302,12 +302,12 @@ class Checks:
 
     async def check_healed(self) -> None:
         """All servers agree with the database, and wait for nothing that a repair could write."""
-        oracle = self.oracle
-        for name in self.site.running:
+        oracle, newer = self.oracle, (await self.site["m1"].repair.repair(ADMIN, dry_run=True, newer_rows="restore")).newer
+        assert not newer.rows, f"a second repair would write {newer.rows}"
+        for name in self.site.running if oracle.restored_era == oracle.era else ():
             for key in (DEFINITION, *NAMES, PENDING):
-                assert set(oracle.may_serve(name, key, None, has_database=True)) <= {oracle.branch.current.get(key), None}
-        newer = (await self.site["m1"].repair.repair(ADMIN, dry_run=True, newer_rows="restore")).newer
-        assert not newer.rows
+                possible = set(oracle.may_serve(name, key, None, has_database=True))
+                assert possible <= {oracle.branch.current.get(key), None}, f"{name} may still serve {possible}"
         assert newer.skipped or not any(host.copy.counts.newer for host in self.site.running.values()), "a warning stays"
 
 

@@ -109,6 +109,8 @@ class Model:
         self._copied: set[tuple[str, ...] | None] = set()
         self._has_removed_field = self._has_restored = False
         self._removed_values: set[str] = set()
+        # An undelete may bring back the extra values that counted when their entry was deleted.
+        self._deleted_values: set[str] = set()
         self._expiries = 0
 
     async def begin(self) -> None:
@@ -273,6 +275,7 @@ class Model:
     async def delete(self) -> None:
         name, key = self._writer(), self._live(*NAMES).key
         await self._change(name, self.site[name].config_writer.delete(ADMIN, "store", key, dry_run=False))
+        self._deleted_values |= {each for each in self.oracle.extra_values if not self.oracle.is_of_removed_field(name, each)}
         self._record(name, self._state(key, None))
 
     async def undelete(self) -> None:
@@ -286,7 +289,7 @@ class Model:
         )
         content = content_of(await self.checks.read_stored(name, key))
         self._copied |= {content} if self._has_removed_field or self.oracle.era else set()
-        self._write_extra_values(self.oracle.extra_values)
+        self._write_extra_values([each for each in self.oracle.extra_values if each in self._deleted_values])
         self._record(name, self._state(key, content))
 
     async def destroy(self) -> None:
@@ -385,6 +388,7 @@ class Model:
         self._note_deletion(name, before)
 
     def _note_deletion(self, name: str, before: State) -> None:
+        self._deleted_values |= self.oracle.extra_values.keys()
         keys = [key for key in self.oracle.branch.current if self.oracle.branch.live(key) and not key.startswith("role:")]
         self.oracle.application_deletions.append(self._withdraw(name, {*before.users, *(key for key in keys if ":" in key)}))
         self._record(name, *(self._state(key, None, before.owner) for key in keys))
@@ -517,6 +521,7 @@ class Model:
         is_whole = len([name for name in self.checks.connected() if self.checks.has_database(name)]) == len(oracle.servers)
         self._has_restored &= not (is_whole and (choice == "discard" or (choice == "restore" and not result.newer.skipped)))
         oracle.decide(choice)
+        oracle.restored_era = oracle.era if choice == "restore" and not self._has_restored else oracle.restored_era
         oracle.servers["m1"].era = oracle.era
 
     async def _interrupt(self, host: Host, work: Callable[[], Awaitable[object]], after: int) -> None:

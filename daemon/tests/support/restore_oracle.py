@@ -82,6 +82,8 @@ class Oracle:
         # Each repair begins an era. Values go back only at `keep` or `discard`, in the `decided_era`. Lost deletions surely end
         # in the `settled_era`. After a repair without a choice, they may or may not have ended.
         self.era, self.settled_era, self.decided_era, self.discarded_era = 0, 0, 0, 0
+        # In this era, `restore` has written back all values of all servers. Only a reader may still have another one.
+        self.restored_era = 0
         # Each withdrawal has a user or the key of a right, and its step. `doubtful` ones may have happened.
         self.withdrawals: list[tuple[str, int]] = []
         self.doubtful: list[tuple[str, int]] = []
@@ -176,7 +178,7 @@ class Oracle:
         return holding.first >= (self.decided_era if state.content and not self.is_destroyed(state) else self.era)
 
     def _may_count(self, state: State, holding: Holding, known_era: int) -> bool:
-        end = self.decided_era if state.content else self.settled_era
+        end = max(self.decided_era, self.restored_era) if state.content else self.settled_era
         return holding.last >= end or known_era < end
 
     def is_entitled(self, user: str, definition: State | None) -> bool:

@@ -53,6 +53,11 @@ def require_known_rights(signer: RowSigner, name: str, newer: RowState | None) -
         raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
 
 
+def lowest_version(signer: RowSigner, before: Application, newer: RowState | None) -> int:
+    """No repair writes back a lost definition that a change has replaced. A skipped number tells a rollback that it is missing."""
+    return before.version + 2 if signer.is_served(newer) else 0
+
+
 def remove_lost_fields(connection: SigningConnection, desired: Application, newer: RowState | None) -> None:
     """Remove the fields that only a lost definition has. `newer` is this server's, which the ledger may not name yet."""
     fields = set(connection.signer.decisions.list_lost_fields(desired.name))
@@ -150,7 +155,8 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
         require_known_rights(connection.signer, each.name, newer.get(each.name))
         remove_lost_fields(connection, each, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
-        change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))
+        lowest = lowest_version(connection.signer, before, newer.get(each.name))
+        change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each), lowest=lowest)
         stored.append(each._replace(version=record_replacement(history, before, change, (), newest[each.name])))
         add_definition(history, stored[-1], rows[each.name]._mapping)
     history.rows.send(connection)

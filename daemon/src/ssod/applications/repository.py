@@ -20,6 +20,7 @@ from ssod.applications.definition_writer import (
     add_grant_deletions,
     changed_properties,
     insert_applications,
+    lowest_version,
     recall_definitions,
     record_replacement,
     remove_lost_fields,
@@ -234,10 +235,11 @@ class ApplicationRepository(Repository):
             elif before._replace(version=0) == desired._replace(version=0):
                 return before
             history, deleting = HistoryWriter(connection, author), _fields_to_delete(before, desired)
+            lowest = lowest_version(connection.signer, before, newer)
             has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
             if has_data_to_delete and exceeds_one_batch(connection, desired.name, self._batch_size):
                 if deleting != set(before.deleting):
-                    change = EntryChange(name=desired.name, action="change", fields=["data"])
+                    change = EntryChange(name=desired.name, action="change", fields=["data"], lowest=lowest)
                     before = before._replace(version=record_replacement(history, before, change, deleting))
                     _mark_data_for_deletion(history, before, row, deleting)
                 return before._replace(deleting=tuple(sorted(deleting)))
@@ -248,6 +250,7 @@ class ApplicationRepository(Repository):
                 action=write_action(row.version, restored),
                 fields=changed_properties(before, desired),
                 restored=restored,
+                lowest=lowest,
             )
             remove_lost_fields(connection, desired, newer)
             desired = desired._replace(version=record_replacement(history, before, change, deleting))

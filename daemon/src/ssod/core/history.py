@@ -115,6 +115,11 @@ class ChangeRecord(NamedTuple):
         return self.at if self.origin is None else self.origin.at
 
     @property
+    def follows_loss(self) -> bool:
+        """Whether a restore may have lost changes just before this one. A write skips a number if it replaces a lost version."""
+        return self.origin is not None or 0 < (self.replaced or 0) < self.version - 1
+
+    @property
     def first_version(self) -> int:
         """The number that the version had when the change was made."""
         return (self.origin and self.origin.version) or self.version
@@ -175,7 +180,7 @@ def summarize_versions(
     replaced = {each.replaced for each in records if each.action != "delete"} | deleted.keys()
     # After a restore, a write skips the numbers of lost versions. A repair brings some of them back under other numbers.
     moved = {each.first_version: each.made_at for each in written.values() if each.first_version != each.version}
-    gaps = [range((each.replaced or 0) + 1, each.version) for each in written.values() if each.replaced or each.origin]
+    gaps = [range((each.replaced or 0) + 1, each.version) for each in written.values() if each.follows_loss]
 
     def state_of(number: int) -> VersionState:
         if number in is_readable:

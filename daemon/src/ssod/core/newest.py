@@ -144,8 +144,9 @@ class Decisions(NamedTuple):
         return self.has_withdrawn(version, self.rank_value(state))
 
     def find_removal(self, application: str, field: str) -> int:
-        """When somebody has last removed a field with this name, or 0."""
-        return self.withdrawals.get(keys.to_key(keys.RemovedField(application, field)), NEVER_WITHDRAWN).at
+        """When somebody has last removed a field with this name. 0 if nobody has, or if a rollback has undone that."""
+        removal = self.withdrawals.get(keys.to_key(keys.RemovedField(application, field)), NEVER_WITHDRAWN)
+        return removal.at if removal.is_active else 0
 
     def find_removed_fields(self, application: str, fields: Iterable[str], stamp: int) -> set[str]:
         """The fields of a row that somebody has removed since it was written. A later field with the same name is another one."""

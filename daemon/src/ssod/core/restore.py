@@ -22,7 +22,7 @@ class Target(NamedTuple):
     """The `version` that an entry must get back, or 0 if it must not exist. With `written_before`, the version is the right one
     only if it is older than this time. `expected` is the current version on which the choice depends. `was_restored`
     means that the last change has brought back this version, which may have expired by that. With `spares_pending`, no pending
-    value changes. `period` is when the version was written, if that is known, and the time to which the entry goes back.
+    value changes. With `is_named`, the caller has asked for this version by its number.
     """
 
     name: str
@@ -33,12 +33,12 @@ class Target(NamedTuple):
     expected: int | None = None
     was_restored: bool = False
     spares_pending: bool = False
-    period: tuple[int | None, int] = (None, 0)
+    is_named: bool = False
 
 
 class ChangesSince(NamedTuple):
-    """The changes of an entry after a time. The fields with `before` are from its last change up to that time. If a repair has
-    written one of them back, `records` has all changes of the entry.
+    """The changes of an entry after a time. `action_before` and `version_before` are from its last change up to that time. If a
+    restore has lost some, `records` has all changes of the entry.
     """
 
     first: ChangeRecord
@@ -46,13 +46,13 @@ class ChangesSince(NamedTuple):
     action_before: Action | None
     version_before: int | None
     has_change_by_own_user: bool
-    time_before: int | None = None
     records: Sequence[ChangeRecord] = ()
 
 
 class Candidate(NamedTuple):
     """What is stored for a target. `current` is 0 if the entry is deleted. A content is None if it is unreadable or not there.
-    `has_changed_target`: a later version was activated after the system that checks its password had got it.
+    `has_changed_target`: a later version was activated after the system that checks its password had got it. `void_fields` are
+    from `find_void_fields`.
     """
 
     current: int
@@ -61,11 +61,12 @@ class Candidate(NamedTuple):
     is_kept: bool
     content: VersionContent | None
     has_changed_target: bool = False
+    void_fields: Collection[str] = ()
 
 
 class Destination(NamedTuple):
     """The application into which versions come back. `accepts_earlier` allows those of an earlier application with its name.
-    `removed_at` says when a field was removed that had the name of one of its `fields`.
+    `removed_at` says when an earlier field with the name of one of its `fields` was removed.
     """
 
     type: str
@@ -97,16 +98,28 @@ class Step(NamedTuple):
 def find_repaired_version(records: Sequence[ChangeRecord], time: int) -> int | None:
     """The version that an entry had at this time, or 0 if it did not exist. `records` are all its changes, in the database's order.
 
-    A repair writes back only the last lost version that each server had. So the result is None if the next change came back, and
-    does not follow the one before it.
+    A repair writes back only the last lost version that each server had. So the result is None if the number of the next change
+    shows that one is missing.
     """
     changes = sorted(records, key=lambda each: (each.made_at, each.at))
     before = next((each for each in reversed(changes) if each.made_at <= time), None)
     after = next((each for each in changes if each.made_at > time), None)
     oldest = records[0].replaced or 0  # its own record has expired
-    if after is not None and after.origin is not None and after.origin.version != (before.first_version if before else oldest) + 1:
+    number = after and (after.origin or after).version
+    if after is not None and after.follows_loss and number != (before.first_version if before else oldest) + 1:
         return None
     return oldest if before is None else 0 if before.action == "delete" else before.version
+
+
+def find_void_fields(records: Sequence[ChangeRecord], version: int, updated_at: int, removed_at: Mapping[str, int]) -> set[str]:
+    """After a restore, a version can stay current with the value of a removed field. That value did not count, so it must not come
+    back from the history either. `records` are those that have written and replaced the version.
+    """
+    written_at = max((each.made_at for each in records if each.version == version and each.action != "delete"), default=updated_at)
+    ends = [each for each in records if each.replaced == version]
+    return {
+        field for field, at in removed_at.items() if any(written_at <= at < end.at and field not in end.removed for end in ends)
+    }
 
 
 def target_at_time(changes: ChangesSince, time: int) -> Target:
@@ -117,14 +130,12 @@ def target_at_time(changes: ChangesSince, time: int) -> Target:
         return Target(first.name, version, "its own user has changed it since")
     if changes.records:
         found = find_repaired_version(changes.records, time)
-        written_at = min((each.made_at for each in changes.records if each.version == found), default=None)
         problem, was_restored = LOST_IN_RESTORE if found is None else None, last.restored == found
-        return Target(first.name, found or 0, problem, was_restored=was_restored, spares_pending=True, period=(written_at, time))
+        return Target(first.name, found or 0, problem, was_restored=was_restored, spares_pending=True)
     if version:
         is_certain = changes.version_before == version and changes.action_before != "delete"
         written_before, was_restored = None if is_certain else time, last.restored == version
-        period = changes.time_before if is_certain else None, time
-        return Target(first.name, version, None, written_before, was_restored=was_restored, spares_pending=True, period=period)
+        return Target(first.name, version, written_before=written_before, was_restored=was_restored, spares_pending=True)
     is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
     return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
 
@@ -181,7 +192,8 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
         return step._replace(action="skip", problem=f"version {target.version} {why}")
     if problem := _why_not_restorable(target, old, destination) or _why_pending_stays(target, old, current):
         return step._replace(action="skip", problem=problem)
-    content = _content_to_write(old, current, destination, target)
+    wanted = set(destination.fields).difference(() if target.is_named else stored.void_fields)
+    content = _content_to_write(old, current, wanted, is_disabled_by_user=target.is_disabled_by_user)
     fields = changed_names(current.values if current else {}, content.values)
     warning = TARGET_STAYS if stored.has_changed_target and fields else None
     fields += (
@@ -205,15 +217,12 @@ def _plan_deletion(step: Step, current: VersionContent | None, destination: Dest
 
 
 def _content_to_write(
-    old: VersionContent, current: VersionContent | None, destination: Destination, target: Target
+    old: VersionContent, current: VersionContent | None, fields: Collection[str], *, is_disabled_by_user: bool
 ) -> VersionContent:
     attributes = dict(old.attributes)
     if "disabled_by_user" in attributes:  # only its user may enable a mapping again
-        attributes["disabled_by_user"] = target.is_disabled_by_user or (current or old).attributes["disabled_by_user"]
-    # After a restore, a version can have the value of a field that was removed before that time. It did not count then.
-    written_at, time = target.period
-    removed = {field for field, at in destination.removed_at.items() if (written_at or old.updated_at) <= at <= time}
-    values = {field: value for field, value in old.values.items() if field in destination.fields and field not in removed}
+        attributes["disabled_by_user"] = is_disabled_by_user or (current or old).attributes["disabled_by_user"]
+    values = {field: value for field, value in old.values.items() if field in fields}
     dates = {field: each for field, each in old.dates.items() if field in values}
     return msgspec.structs.replace(old, attributes=attributes, values=values, dates=dates)
 

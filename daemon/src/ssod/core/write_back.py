@@ -76,9 +76,10 @@ def find_author(state: RowState) -> Author:
 
 def choose_version(own: int, highest: int, room: int) -> int:
     """The number of a row that comes back. It keeps its `own` if that is free, and skips no more numbers than the history has
-    `room` for. The history's limit counts numbers, so a larger gap would push versions out.
+    `room` for. The history's limit counts numbers, so a larger gap would push versions out. One skipped number still shows
+    that versions are lost.
     """
-    return own if highest < own <= highest + 1 + room else highest + 1
+    return own if highest < own <= highest + 1 + room else highest + 1 + (own > highest and room > 0)
 
 
 def adjust_base(base: int, version: int, *, is_staged_later: bool) -> int:

@@ -42,6 +42,8 @@ _REMOVED_PREFIX = "-"
 _ORIGIN = "(written back: version {} of {})"
 _ORIGIN_PATTERN = re.compile(r"\(written back: version ([0-9]{1,10}) of ([0-9]{1,17})\)")
 IS_WRITTEN_BACK = t.history.c.fields.startswith(_ORIGIN.partition("{")[0])
+# Like `ChangeRecord.follows_loss`.
+FOLLOWS_LOSS = IS_WRITTEN_BACK | t.history.c.replaced.between(1, t.history.c.version - 2)
 # After the limits were lowered, each entry may have many versions too much. A transaction removes about this many of them at most,
 # and leaves the others to the master (history/expiry.py).
 MAX_TRIMMED_VERSIONS = 10_000

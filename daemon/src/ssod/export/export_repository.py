@@ -68,7 +68,7 @@ def _live_rows_with_values(
         elif signer.is_checked and (cause := signer.report(table, row, verdict).cause) is not None:
             raise signer.refusal(row_id, cause)
         else:
-            yield row_id.key, row, application.omit_deleting_fields(dict(values))
+            yield row_id.key, row, application.omit_deleting_fields(signer.omit_removed_fields(table, row, values))
 
 
 def _export_configs(connection: SigningConnection, rows: StoreRows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:

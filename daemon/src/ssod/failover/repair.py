@@ -103,6 +103,10 @@ class RepairService(ServiceBase):
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable or newer_rows in {"restore", "discard"}:
             node.require_master()
+        elif (
+            newer_rows is None and not (dry_run or node.settings.may_become_master) and "outdated" in node.rights.problems.values()
+        ):
+            node.require_master()  # all servers would accept their outdated mappings, and a plain server cannot ask for their names
         newer, rows, is_accepting = await self._write_back(permit, newer_rows, dry_run=dry_run)
         if not dry_run:
             await self._accept_restore()

@@ -15,7 +15,8 @@ from ssod.common.replanner import Replanner
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
 from ssod.core.newest import newer_row_error
 from ssod.core.restore import GAP_IN_HISTORY, LOST_IN_RESTORE, find_repaired_version, target_at_time, target_of_undelete
-from ssod.core.rights import RowId
+from ssod.core.rights import RowId, Withdrawal
+from ssod.core.withdrawal_keys import RemovedField, to_key
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, UnitCredential
 from ssod.errors import (
@@ -105,7 +106,7 @@ class ApplicationRollback(ServiceBase):
         later = [each for each in records if each.at > time]
         version = later[0].replaced if later else None
         # The moment just before a record means the database's own state. It brings back an application that a repair has replaced.
-        if any(each.origin for each in later) and later[0].at != time + 1:
+        if any(each.follows_loss for each in later) and later[0].at != time + 1:
             _refuse_if_written_back(later)
             version, later = find_repaired_version(records, time), [each for each in later if each.made_at > time]
             if version is None or (stored is not None and not stored.deleting and version == stored.version):
@@ -168,6 +169,8 @@ class ApplicationRollback(ServiceBase):
             lost = await self._executor(self._grants.list_grants, name) if is_foreign else []
             plan = await self._applications.restore(call, stored, goal.definition, dry_run=dry_run)
             changes = [*plan.changes, *plan.destroys, *map(_describe_lost_grant, lost)]
+        if stored is not None and stored.created_at == application.created_at and not (goal.is_lost or goal.is_undelete):
+            changes += self._undo_removals(permit, stored, application, goal.time, dry_run=dry_run)
         # In a dry run, the grants that the new definition deletes are still there.
         is_replaced = stored is not None and (stored.created_at, stored.type) != (application.created_at, application.type)
         grants = await self._plan_grants(application, goal, is_replaced=dry_run and is_replaced)
@@ -179,6 +182,22 @@ class ApplicationRollback(ServiceBase):
             problems += [f"{ENTRY_NOUNS[kind]} {each}: {GAP_IN_HISTORY}" for each in gaps]
             problems += ["more entries may have such a gap"] if len(gaps) == MAX_LISTED_GAPS else []
         return RollbackPage(changes, problems, [], _format_cursor(""))
+
+    def _undo_removals(self, permit: Permit, stored: Application, desired: Application, time: int, *, dry_run: bool) -> list[str]:
+        """The fields of that time are back, so their values count again, also those that a restore of the database brings back."""
+        rights = self._node.rights
+        removals = {
+            each.name: at for each in desired.fields if (at := rights.decisions.find_removal(desired.name, each.name)) > time
+        }
+        if removals and not dry_run:
+            permit.audit("undo removal of fields", f"{desired.name}: {', '.join(removals)}")
+            ended = {to_key(RemovedField(desired.name, field)): Withdrawal(at + 1, False) for field, at in removals.items()}
+            rights.withdraw(self._node.environment_id, ended)
+        return [
+            f"the values of field {each.name} from before its removal count again"
+            for each in stored.fields
+            if each.name in removals
+        ]
 
     async def _plan_grants(self, application: Application, goal: _Goal, *, is_replaced: bool) -> GrantPlan:
         fields = {field.name for field in application.fields}

@@ -4,7 +4,6 @@ import os
 from collections.abc import Collection, Sequence
 from datetime import datetime
 from functools import partial
-from operator import attrgetter
 from typing import Any, NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, case, exists, func, select
@@ -15,7 +14,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.history import Author, ChangeRecord, EntryKind
 from ssod.core.mappings import requires_unique_external_ids
-from ssod.core.namesakes import Periods
+from ssod.core.namesakes import END_OF_TIME, Periods
 from ssod.core.pending import TARGET_CHANGE
 from ssod.core.restore import (
     Candidate,
@@ -24,6 +23,7 @@ from ssod.core.restore import (
     Step,
     Target,
     account_of,
+    find_void_fields,
     other_spelling_of,
     plan_step,
     skip_second_spellings,
@@ -39,7 +39,7 @@ from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries, take_batch
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
 from ssod.db.grant_writer import grant_from_row
-from ssod.db.history import IS_WRITTEN_BACK, is_in_periods, read_newest_versions, read_periods, record_from_row
+from ssod.db.history import FOLLOWS_LOSS, is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
@@ -49,7 +49,6 @@ from ssod.history.repository import Entry, OldDefinition, is_destroyed, open_ver
 from ssod.mappings.repository import read_account_owners, release_accounts
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
-_AT = attrgetter("at")
 
 
 class RestorePlan(NamedTuple):
@@ -63,6 +62,17 @@ def _changes_after(connection: Connection, application: str, kind: EntryKind, ti
     """Leaves out the changes of other applications with this name."""
     periods = read_periods(connection, application, time).since(time + 1)
     return (_H.application == application) & (_H.kind == kind) & is_in_periods(periods)
+
+
+def _read_records(
+    connection: Connection, application: str, kind: EntryKind, names: Collection[str], *conditions: ColumnElement[bool]
+) -> dict[str, list[ChangeRecord]]:
+    """The changes of these entries, by name, in the database's order."""
+    query = select(t.history).filter_by(application=application, kind=kind).where(_H.replaced.is_not(None), *conditions)
+    records: dict[str, list[ChangeRecord]] = {name: [] for name in names}
+    for row in connection.execute(where_any_of(connection, query, _H.name, names)) if names else ():
+        records[row.name].append(record_from_row(row))
+    return {name: sorted(each, key=lambda record: record.at) for name, each in records.items()}
 
 
 def _read_changes_since(
@@ -79,20 +89,16 @@ def _read_changes_since(
     is_same_certificate = _H.name.startswith("certificate:") & (func.lower(_H.caller) == func.lower(_H.name))
     by_own_user = func.max(case(((_H.caller == _H.name) | is_same_certificate, 1), else_=0))
     changes = _changes_after(connection, application, kind, time) & _H.replaced.is_not(None)
-    before, is_repaired = [last_before(each) for each in ("action", "version", "at")], func.max(case((IS_WRITTEN_BACK, 1), else_=0))
-    query: Any = select(_H.name, func.min(_H.at), func.max(_H.at), *before, by_own_user, is_repaired.label("is_repaired"))
+    columns = func.min(_H.at), func.max(_H.at), last_before("action"), last_before("version"), by_own_user
+    query: Any = select(_H.name, *columns, func.max(case((FOLLOWS_LOSS, 1), else_=0)).label("has_loss"))
     entries = connection.execute(query.where(changes, names).group_by(_H.name).order_by(_H.name).limit(limit)).all()
     rows = connection.execute(select(t.history).where(_H.at.in_({at for each in entries for at in each[1:3]})))
     records = {(row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)}
-    repaired: dict[str, list[ChangeRecord]] = {each.name: [] for each in entries if each.is_repaired}
-    if repaired:
-        own = select(t.history).filter_by(application=application, kind=kind).where(_H.replaced.is_not(None))
-        own = own.where(is_in_periods(read_periods(connection, application, time)))
-        for record in sorted(map(record_from_row, connection.execute(where_any_of(connection, own, _H.name, repaired))), key=_AT):
-            repaired[record.name].append(record)
+    is_own = is_in_periods(read_periods(connection, application, time))
+    with_loss = _read_records(connection, application, kind, [each.name for each in entries if each.has_loss], is_own)
     return [
-        ChangesSince(records[name, first], records[name, last], action, version, bool(is_own), at, repaired.get(name, ()))
-        for name, first, last, action, version, at, is_own, _unused in entries
+        ChangesSince(records[name, first], records[name, last], action, version, bool(by_user), with_loss.get(name, ()))
+        for name, first, last, action, version, by_user, _unused in entries
         if (name, first) in records  # it may have expired between the two statements
     ]
 
@@ -161,7 +167,8 @@ class RestoreRepository(Repository):
             {each.name for each in application.fields},
             min(application.history.versions, application.history.days) > 0,
         )
-        removed_at = {each: at for each in fields if (at := self._database.rights.decisions.find_removal(application.name, each))}
+        removals = {field: self._database.rights.decisions.find_removal(application.name, field) for field in fields}
+        removed_at = {field: at for field, at in removals.items() if 0 < at <= (time or END_OF_TIME)}
         destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted, removed_at)
         with index_scan_transaction(self._database) as connection:
             # A dry run has not deleted the other application that has the name now.
@@ -246,6 +253,7 @@ def _plan_steps(
     connection.signer.recall(connection, ENTRY_TABLES[kind], stored)
     newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
     activated = _read_last_activations(connection, application.name, names) if kind == "config" else {}
+    records = _read_records(connection, application.name, kind, names if destination.removed_at else ())
 
     def candidate(name: str) -> Candidate:
         current = open_entry(connection.signer, kind, application, live[name]).content if name in live else None
@@ -259,6 +267,7 @@ def _plan_steps(
             is_kept,
             old if is_kept else None,
             activated.get(name, 0) > wanted[name],
+            find_void_fields(records.get(name, ()), wanted[name], old.updated_at if old else 0, destination.removed_at),
         )
 
     return [plan_step(each, candidate(each.name), destination) for each in targets[: len(names)]]

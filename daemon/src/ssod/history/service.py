@@ -193,7 +193,7 @@ class HistoryService(ServiceBase):
             if to is not None and history.current and written is not None and written.restored == to and history.find(to) is None:
                 # The first run of this rollback has pushed its source out of the history.
                 return RestoredEntry(entry.kind, Step(history.entry.name, "none", history.current, to), history.current)
-            return await self._restore(permit, history, number, dry_run=dry_run)
+            return await self._restore(permit, history, number, dry_run=dry_run, is_named=to is not None)
 
         # The version before depends on the current one, so the caller must decide again if that changes.
         return await (self._replanner.run(attempt) if to is not None and if_version is None else attempt())
@@ -217,12 +217,14 @@ class HistoryService(ServiceBase):
             return RestoredEntry(entry.kind, Step(history.entry.name, "none", history.current, 0), history.current)
         return await self._restore(permit, history, history.versions[0].number, dry_run=dry_run)
 
-    async def _restore(self, permit: Permit, history: EntryHistory, number: int, *, dry_run: bool) -> RestoredEntry:
+    async def _restore(
+        self, permit: Permit, history: EntryHistory, number: int, *, dry_run: bool, is_named: bool = False
+    ) -> RestoredEntry:
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
         entry = history.entry
         await self._require_masked_to_stay_masked(history, history.require_kept(number))
         is_disabled = entry.kind == "mapping" and was_disabled_by_user_since(history.versions, number, entry.name)
-        target = Target(entry.name, number, is_disabled_by_user=is_disabled, expected=history.current)
+        target = Target(entry.name, number, is_disabled_by_user=is_disabled, expected=history.current, is_named=is_named)
         (restored,) = await self._restorer.restore(permit, history.application, entry.kind, [target], None, dry_run=dry_run)
         if restored.step.problem is not None:
             raise RollbackRefused(

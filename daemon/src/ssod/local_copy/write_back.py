@@ -137,13 +137,13 @@ class WriteBackService(ServiceBase):
                 return isinstance(error, PeerTooOld)  # an earlier version has no copy
             listed = {RowId(table.name, tuple(each.key)): each for each in page.keys if len(each.key) == len(table.key_columns)}
             async with self._comparing:
-                stamps = await self._executor(self._repository.read_stamps, table, listed) if listed else {}
+                stamps, stored = await self._executor(self._repository.read_stamps, table, listed) if listed else ({}, ())
             counts = Counter(tuple(each.key) for each in page.keys)
             for row, each in listed.items():
                 stamp, has_lost = max(each.signed_at, each.deleted_at), counts[row.key] > 1
                 if has_lost or stamp != stamps[row]:
                     claims[row][server] = each
-                is_later = stamp > stamps[row] and bool(each.signed_at or stamps[row])
+                is_later = stamp > stamps[row] and (each.signed_at > 0 or row in stored)
                 if table in HISTORY_TABLES and (is_later or (has_lost and table is tables.MAPPINGS)):
                     outdated[row] = max(outdated.get(row, 0), stamp * is_later)
             if (after := page.last) is None:

@@ -97,21 +97,25 @@ class Outcome:
             deleted=list(map(describe_row, self.deleted)),
             destroyed=[f"version {number} of {describe_row(row)}" for row, numbers in destroyed.items() for number in numbers],
             silent_servers=silent_servers,
-            outdated=list(map(describe_row, sorted(self.outdated.keys() - {*self.newer, *self.skipped, *self.deleted}))),
+            outdated=list(
+                map(describe_row, sorted(self.outdated.keys() - {*self.newer, *self.skipped, *self.deleted, *destroyed}))
+            ),
             written_since=[*map(describe_row, written[:MAX_LISTED_WRITES]), *["and more"] * (len(written) > MAX_LISTED_WRITES)],
         )
 
 
 class WriteBackRepository(Repository):
-    def read_stamps(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, int]:
-        """The time of each row's signature, or of its deletion. 0 if it has neither, or if the signature does not fit."""
+    def read_stamps(self, table: SignedTable, rows: Collection[RowId]) -> tuple[dict[RowId, int], Collection[RowId]]:
+        """The time of each row's signature, or of its deletion, and the rows that exist. The time is 0 if a row has neither, or if
+        the signature does not fit.
+        """
         with index_scan_transaction(self._database) as connection:
             stamps = {}
             for each in connection.execute(where_any_key(connection, select(table.table), table, rows)).mappings():
                 signature = connection.signer.inspect(table, each).signature
                 stamps[table.row_id(each)] = signature.signed_at if signature is not None else 0
             deletions = read_deletions(connection, table, [row for row in rows if row not in stamps and table in HISTORY_TABLES])
-        return dict.fromkeys(rows, 0) | {row: each.at for row, each in deletions.items()} | stamps
+        return dict.fromkeys(rows, 0) | {row: each.at for row, each in deletions.items()} | stamps, stamps.keys()
 
     def read_last_change(self) -> int:
         return int(self._database.fetch_all(text(NEWEST_TIME_SQL))[0][0])
@@ -150,7 +154,7 @@ class WriteBackRepository(Repository):
             for row, states in offered.items()
             if len(valid[row]) < len(states)
         }
-        for row, stored in self.read_stamps(table, invalid).items() if invalid else ():
+        for row, stored in self.read_stamps(table, invalid)[0].items() if invalid else ():
             if invalid[row] > max([stored, *(each.stamp for each in valid[row])]):
                 outcome.skipped[row] = "no server has it with a valid signature"
         return outcome

@@ -64,7 +64,7 @@ def _print_report(result: Repaired, choice: NewerRowsChoice | None, *, dry_run: 
     _print_list("What comes back:", returning + copied if choice == "restore" else returning)
     if copied and choice != "restore":
         _print_list("What is given up:" if choice == "discard" else "What only the local copies have:", copied)
-    if newer.needs_decision or newer.outdated:
+    if newer.rows or newer.older or newer.skipped or newer.deleted or newer.outdated:  # only these tell the time of the restore
         _print_list("What was written since the restore, and stays:", newer.written_since)
     _print_list("What you must repeat by hand:", _list_manual_steps(newer, choice))
     if choice in {"keep", "discard"}:

@@ -46,6 +46,7 @@ class RowSigner:
         self._sequence = state.sequence
         self._withdrawals = state.withdrawals_by_environment
         self._new_withdrawals: dict[str, Withdrawal] = {}
+        self._new_removals: dict[str, Withdrawal] = {}
         self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
         self._only_if_seen = False
@@ -309,8 +310,9 @@ class RowSigner:
         """
         lost = self.decisions.list_lost_fields(application)
         for each in () if self.is_copying else fields:
-            at = max(time, self.decisions.find_loss(application), lost.get(each, 0))
-            self._new_withdrawals[to_key(RemovedField(application, each))] = Withdrawal(at, True)
+            key = to_key(RemovedField(application, each))
+            at = max(time, self.decisions.find_loss(application), lost.get(each, 0), self._withdrawal(key).at)
+            self._new_removals[key] = Withdrawal(at, True)
 
     @cached_property
     def lost_rights(self) -> dict[str, int]:
@@ -357,11 +359,13 @@ class RowSigner:
             self.state.clear_rejections(self._written)
         for row, state in self._to_remember.items():
             self.lost_rows.remember(row, state)
-        if self._new_withdrawals:
-            self.state.withdraw(self.state.host.environment_id, self._new_withdrawals)
+        if self._new_withdrawals or self._new_removals:
+            self.state.withdraw(self.state.host.environment_id, self._new_withdrawals | self._new_removals)
 
     def commit_withdrawals(self) -> None:
-        """Call this if nobody knows whether the transaction has succeeded. A second attempt would find nothing to withdraw."""
+        """Call this if nobody knows whether the transaction has succeeded. A second attempt would find nothing to withdraw.
+        This removes no field, because programs would lose the values of a field that may still exist.
+        """
         if active := {right: each for right, each in self._new_withdrawals.items() if each.is_active}:
             self.state.withdraw(self.state.host.environment_id, active)
 
