@@ -250,7 +250,7 @@ class Checks:
             state = max((each for each in own if content and each.content == content), key=lambda each: each.step, default=None)
             if state is not None:
                 oracle.branch = oracle.branch.after(state)
-            elif key not in oracle.branch.forged and (
+            elif (key not in oracle.branch.forged or not self.site.sql("SELECT 1 FROM config WHERE name = ?", key)) and (
                 oracle.branch.live(key) or {each.content for each in own if each not in oracle.branch.past} & history
             ):
                 oracle.record(State(key, next_step(), oracle.era, owner, None))

@@ -204,6 +204,8 @@ class Model:
         is_blocked = is_blocked or any(
             f"x{each.content[0]}" in lost_removals for key in builds_on if (each := oracle.branch.live(key)) and each.content
         )
+        # The ledger names what another server has.
+        is_blocked = is_blocked or any(self._newer(other, key) for other in oracle.servers for key in builds_on)
         if name != "m1":  # the master tells it of the losses
             newer |= {
                 state: each
@@ -297,7 +299,9 @@ class Model:
         if self.oracle.is_void(definition) or not definition.users or self._newer(name, DEFINITION):
             raise Impossible
         versions, current = await self.checks.read_history(name, key), self.oracle.branch.live(key)
-        if not (choices := sorted(set(versions.values()) - self._copied - {current and current.content})):
+        # If `keep` has accepted a destroyed version, the removal of a field can have made a second one from it.
+        twins = {content for _key, content in self.oracle.destroyed if self._has_removed_field}
+        if not (choices := sorted(set(versions.values()) - self._copied - twins - {current and current.content})):
             raise Impossible
         content = self.random.choice(choices[-2:])
         numbers = [number for number, each in versions.items() if each == content]
@@ -375,6 +379,8 @@ class Model:
 
     async def remove_field(self) -> None:
         name, before = self._writer(), self._definition()
+        if any(map(self.oracle.is_destroyed, self.oracle.branch.current.values())):  # see docs/reference/known-limits.md
+            raise Impossible
         await self._define(name, before.owner, self._kept_users(before) or [self._token("user:u")], has_extra_field=False)
 
     async def add_field(self) -> None:
