@@ -77,10 +77,11 @@ def test_servers_start_without_the_database_and_bring_back_what_it_has_lost(
     m1.remove_local_copy()
     m1.start()
     wait_for(lambda: m1.status()["can_encrypt"] and copy_of(m2)["newer_rows"] == 3, "the standby has noticed the loss")
-    assert "--newer-rows restore" in ssoctl(m2, "check-health")
+    assert "docs/runbooks/rolled-back.md" in ssoctl(m2, "check-health")
     printed = ssoctl(m1, "database", "repair", "--newer-rows", "restore")
     assert [line for line in printed.splitlines() if "newer" in line] == [
-        f"wrote back the newer {each}" for each in ("configuration app/db", "configuration app/made", "grant app.service/password")
+        f"  wrote back the newer {each}"
+        for each in ("configuration app/db", "configuration app/made", "grant app.service/password")
     ]
     assert [read(m1, name)["properties"]["password"] for name in ("db", "made")] == ["new", "later"]
     wait_for(lambda: s1.status()["can_encrypt"] and not copy_of(m2)["newer_rows"], "all is as before")

@@ -97,14 +97,13 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     assert (code, "ssoctl database repair" in health) == (2, True)
     assert "would write back the revocation of s2" in ssoctl(m1, "database", "repair", "--dry-run")[1]
     code, output = ssoctl(m1, "database", "repair")
-    assert (code, output.splitlines()[:3]) == (0, [f"wrote back {each}" for each in expected])
+    assert (code, output.splitlines()[1:4]) == (0, [f"  wrote back {each}" for each in expected])
     assert [each["name"] for each in m1.ok("GET", "/v1/servers")["servers"]] == ["m1", "m2", "s1"]
     wait_for(lambda: s1.status()["can_encrypt"] and not reported_losses(s1), "s1 encrypts again")
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]
     code, output = ssoctl(m1, "database", "repair")
-    assert "a client that has a newer value goes back" in output
-    assert (code, "cannot tell whether the SSO database has lost values" in output, output.split()[-1]) == (0, True, "unchanged")
+    assert (code, "the servers remember only those that they have used" in output, output.split()[-1]) == (0, True, "unchanged")
     assert "repair database" in [json.loads(line)["act"] for line in m1.audit.read_text().splitlines()]
 
 

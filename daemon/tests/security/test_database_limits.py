@@ -153,14 +153,14 @@ def test_older_values_and_mappings_are_accepted_after_a_restart(scene: Scene) ->
     assert [name for name, edit in edits.items() if edit.works(scene.m1)] == []
 
 
-def test_value_of_a_removed_field_is_accepted(scene: Scene) -> None:
+def test_value_of_a_removed_field_is_refused_although_its_signature_is_valid(scene: Scene) -> None:
     app = App(scene, users=[MALLORY])
     old = scene.rows("config_value", application=app.name)
     app.put(fields=[{"name": "host"}], data_loss="accept")
     assert not app.reveals()(scene.m1)
     with scene.editing() as database:
         database.put_back(old)
-    assert app.reveals()(scene.m1)
+    assert not app.reveals()(scene.m1)
 
 
 @pytest.mark.slow

@@ -94,7 +94,7 @@ def test_runbook_repairs_the_database(env: Environment, probes: Probes, current_
     with runbook("rolled-back", env, report) as book:
         book.run(current_state.master)
     assert "next: run backup_secret.yml" in book.output
-    env.run_playbook("backup_secret")
     probes.wait_for_encryption()
+    env.run_playbook("rotate_secret")  # the restored values have the old secret, so this only completes the rotation, with its backup
     assert [(env.server(host)["key_id"], env.status(host)["rollback"]) for host in env.servers] == [(current_state.key_id, None)] * len(env.servers)
     assert env.master_and_standby()[0] == current_state.master
