@@ -163,8 +163,12 @@ def test_watch_returns_the_changes_since_a_cursor(ready: Fleet, query: str) -> N
     """Past changes are reported at once, and later ones when they happen."""
     for writer, reader in (ready.servers, ready.servers[::-1], [ready.servers[0]] * 2):
         cursor = wait_for(lambda reader=reader: reader.ok("GET", f"/v1/watch?{query}wait=0")["cursor"], "a cursor")
+        other = next(each for each in ready.servers if each is not reader)
+        other_cursor = other.ok("GET", "/v1/watch?wait=0")["cursor"]
         with waiting(reader, f"/v1/watch?{query}wait=120&after={cursor}") as watcher:
             write(writer, str(time.monotonic()))
+        # Otherwise, this change could arrive there during the next round.
+        assert changed(other.ok("GET", f"/v1/watch?wait=20&after={other_cursor}"), "app", "in")
         assert watcher.status == 200
         assert changed(watcher.document, "app", "in")
         assert changed(reader.ok("GET", f"/v1/watch?{query}after={cursor}"), "app", "in")
