@@ -171,18 +171,27 @@ class Model:
         refused = {name for host in self.running.values() for name in host.revocation_list.revoked_keys}
         return [self.running[name] for name in self.running["m1"].node.view.enrolled if name not in refused]
 
-    async def recover(self) -> None:
-        """Do what the runbook says. Take from the backups only secrets that no enrolled server has."""
-        await self.start()
-        await self.timeline.settle()
-        master = self.running["m1"]
-        held = {key for host in self.enrolled() for key in self.secrets(host.node.state.server)}
+    async def promote_with_backups(self, master: Host, donors: list[Host]) -> None:
+        """Take from the backups only the secrets that no donor has."""
+        held = {key for host in donors for key in self.secrets(host.node.state.server)}
         for backup in self.backups:
             for secret in backup.keys.values():
                 if secret.id not in held:
                     await master.ha.keyring_store.add_secrets(Keyring(backup.environment, 0, secret, backed_up=True))
         await self.timeline.promote(master)
         await self.timeline.settle()
+
+    async def recover(self) -> None:
+        """Do what the runbook says. The backups must be needed only for secrets that no enrolled server can give the master."""
+        await self.start()
+        await self.timeline.settle()
+        master = self.running["m1"]
+        await self.promote_with_backups(master, self.enrolled())
+        # Two servers that have only pruned secrets in common cannot check each other's enrolment, and exchange no secret.
+        usable = self.secrets("m1") - self.pruned
+        related = [host for host in self.enrolled() if self.secrets(host.node.state.server) & usable]
+        if related != self.enrolled():
+            await self.promote_with_backups(master, related)
         await master.repair.repair(ADMIN, dry_run=False)
         if master.node.view.lost_changes.loss_descriptions == ["the retirement of its current secret"]:
             await self.timeline.rotate(master)
