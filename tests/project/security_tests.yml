@@ -205,8 +205,8 @@ put back an older row that has no withdrawn right:
 put back an older configuration or mapping:
   can:
     - security/test_database_limits.py::test_older_values_and_mappings_are_accepted_after_a_restart
-    - security/test_database_limits.py::test_value_of_a_removed_field_is_accepted
   cannot:
+    - security/test_database_limits.py::test_value_of_a_removed_field_is_refused_although_its_signature_is_valid
     - security/test_edited_rows.py::test_edit_works_only_on_the_server_that_does_not_check
     - security/test_edited_environment.py::test_server_remembers_newer_values_although_the_id_of_the_environment_changes_and_returns
 edit the history:
