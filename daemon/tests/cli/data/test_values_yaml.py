@@ -24,12 +24,19 @@ def test_every_value_comes_back(values: dict[str, str]) -> None:
     [
         *("p: canary # 1", "p: #canary", "p: !canary x", "p: &canary x", "p: *canary", "p: [canary]", "p: {canary}", "p:canary"),
         *("p: canary\n  more", "p: 'canary\n  more'", "p: canary\np: 2", "p: a: canary", "p: 'canary", "p: a\nthe canary: b"),
+        *(r'p: "canary\tom"', r'p: "canary\nick"', r'p: "canary\rita"', r'p: "canary\bob"'),
     ],
 )
 def test_line_that_yaml_would_change_is_refused_without_its_value(line: str) -> None:
     with pytest.raises(InputLineError) as caught:
         read_values(f"{line}\n".encode())
     assert "canary" not in caught.value.message
+
+
+def test_missing_space_is_named_with_its_line() -> None:
+    with pytest.raises(InputLineError, match="space after the colon") as caught:
+        read_values(b"user: a\npassword:value\nhost: b\n")
+    assert caught.value.line == 2
 
 
 def test_merge_drops_only_what_the_other_has_not_changed() -> None:

@@ -18,6 +18,8 @@ from ssod.core.names import VALID_NAME_PATTERN
 
 _NEEDS_NO_QUOTES = re.compile(r"\w[\w.@/+=-]*", re.ASCII)
 _COMMENT = re.compile(r"[ \t]+#")
+# A value with several lines is indented, so only a field can begin a line.
+_MISSING_SPACE = re.compile(rb"^[\w.-]+:\S", re.MULTILINE)
 
 
 def write_values(values: Iterable[tuple[str, str]]) -> str:
@@ -40,6 +42,7 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
     """A `trusted` value may look like a mistake, because it is stored so. Raises InputLineError."""
     values: dict[str, str] = {}
     known = set(trusted)
+    _refuse_missing_space(content)
     with open_yaml(io.TextIOWrapper(io.BytesIO(content), encoding="utf-8-sig"), is_json=False) as reader:
         if isinstance(root := reader.start_document(), yaml.StreamEndEvent):
             return values
@@ -58,6 +61,12 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
     return values
 
 
+def _refuse_missing_space(content: bytes) -> None:
+    """YAML would report this mistake in another line, or not name it."""
+    if match := _MISSING_SPACE.search(content):
+        raise InputLineError(content.count(b"\n", 0, match.start()) + 1, "write FIELD: VALUE, with a space after the colon")
+
+
 def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: bool) -> str | None:
     if not isinstance(event, yaml.ScalarEvent):
         return "is not text for YAML: put it in single quotes"
@@ -69,4 +78,5 @@ def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: boo
         return "is missing: write '' for an empty one, and put one that begins with # in single quotes"
     if not event.style and reader.source.matches_at(event.end_mark.index, _COMMENT):
         return "ends before a #, which begins a comment in YAML: put it in single quotes"
-    return None if is_trusted else reader.find_quoting_mistake(event)
+    # In double quotes, YAML reads the \t of CORP\tom as a tab. A value that should have several lines can be written after a |.
+    return None if is_trusted else reader.find_quoting_mistake(event, is_line=event.style == '"')
