@@ -231,7 +231,8 @@ def _add_write(
     for name in stored.envelopes.keys() - kept.keys() - write.envelopes.keys() if stored else ():
         rows.delete(values, {**key, "field": name})
     rows.announce(Change(kind, write.application, write.name))
-    return WrittenEntry(version, changes, context.now, attributes, state, announced_changes_of(history.connection).nonce)
+    signer.transaction = announced_changes_of(history.connection).nonce
+    return WrittenEntry(version, changes, context.now, attributes, state, signer.transaction)
 
 
 def _plan_notes(

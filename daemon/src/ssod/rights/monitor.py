@@ -11,7 +11,7 @@ from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import SYSTEM_CALLER
 from ssod.core.rights import CAUSE_DESCRIPTIONS, Cause, RowId
 from ssod.core.withdrawal_keys import RemovedField, find_records
-from ssod.db.changes import Change
+from ssod.db.changes import Change, transaction_of
 from ssod.db.pagination import Key
 from ssod.db.signing.tables import LARGE_TABLES, SIGNED_TABLES
 from ssod.errors import AuditUnavailable, DatabaseUnavailable
@@ -45,7 +45,7 @@ class RightsMonitor(ServiceBase):
         self._applied_withdrawals = self._rights.withdrawals
         self._applied_repair = self._rights.decisions.settled
         self._applied_key_ids: frozenset[bytes] = frozenset()
-        self._changes: set[Change] = set()
+        self._changes: set[tuple[str, Change]] = set()  # each with the nonce of its transaction
         self._cursors: dict[str, Key | None] = {}
         self._check_task: asyncio.Task[None] | None = None
         self._next_check_at = float("-inf")
@@ -149,7 +149,7 @@ class RightsMonitor(ServiceBase):
         if not self._rights.is_checked or change.kind not in {"config", "mapping"}:
             return
         if not change.name or self._rights.seen(RowId(change.kind, (change.application, change.name))) is not None:
-            self._changes.add(change)
+            self._changes.add((transaction_of(change), change))
             self._announced.set()
 
     def on_connected(self) -> None:
@@ -164,7 +164,9 @@ class RightsMonitor(ServiceBase):
 
     async def read_announced(self, pause: float) -> None:
         self._announced.clear()
-        changes, self._changes = self._changes, set()
+        announced, self._changes = self._changes, set()
+        own = self._rights.list_own_writes()
+        changes = {each for nonce, each in announced if (nonce, RowId(each.kind, (each.application, each.name))) not in own}
         for kind in ("config", "mapping"):
             keys: set[Key] = {(each.application, each.name) for each in changes if each.kind == kind and each.name}
             if applications := {each.application for each in changes if each.kind == kind and not each.name}:

@@ -43,6 +43,7 @@ class RowSigner:
 
     def __init__(self, state: RightsState) -> None:
         self.state = state
+        self.transaction = ""  # the nonce with which this transaction announces the entries that it writes
         self._sequence = state.sequence
         self._withdrawals = state.withdrawals_by_environment
         self._new_withdrawals: dict[str, Withdrawal] = {}
@@ -357,6 +358,8 @@ class RowSigner:
             for row, signature in self._written.items():
                 self.state.remember(row, signature, self.state.sequence, only_if_seen=self._only_if_seen)
             self.state.clear_rejections(self._written)
+            if self.transaction:
+                self.state.note_own_writes(self.transaction, self._written)
         for row, state in self._to_remember.items():
             self.lost_rows.remember(row, state)
         if self._new_withdrawals or self._new_removals:

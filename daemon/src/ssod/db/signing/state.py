@@ -4,7 +4,7 @@ The threads that use the database share it with the event loop.
 """
 
 import threading
-from collections import OrderedDict, defaultdict
+from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, NamedTuple, Protocol
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
 # A server remembers the signatures of this many rows in each table: the ones that it has used last.
 MAX_SEEN_ROWS = 20_000
+# A server remembers this many of its own writes, so that it need not read them back when PostgreSQL announces them.
+MAX_OWN_WRITES = 256
 # It reports at most this many rejected rows of each table, so that forged rows cannot fill its memory or its audit log.
 MAX_REPORTED_ROWS = 200
 
@@ -123,6 +125,7 @@ class RightsState:
         self._generations = FIRST_GENERATION, FIRST_GENERATION, 0
         self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
         self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
+        self._own_writes: deque[tuple[str, RowId]] = deque(maxlen=MAX_OWN_WRITES)
         self._forgotten_at = 0
         self._lock = threading.Lock()
         self._on_news: Callable[[], object] = lambda: None
@@ -177,6 +180,15 @@ class RightsState:
             self.withdrawals_by_environment = self.withdrawals_by_environment | {environment: merged}
         if merged is not before:
             self._on_news()
+
+    def note_own_writes(self, transaction: str, rows: Iterable[RowId]) -> None:
+        with self._lock:
+            self._own_writes.extend((transaction, row) for row in rows)
+
+    def list_own_writes(self) -> set[tuple[str, RowId]]:
+        """The rows that this server has committed last, each with the nonce of its transaction. It knows their signatures."""
+        with self._lock:
+            return set(self._own_writes)
 
     def seen(self, row: RowId) -> SeenRow | None:
         with self._lock:
