@@ -74,7 +74,8 @@ _masking() {
 _unpinned() {
   local python
   python=$(_conda_python 3.14)
-  sed -E '/^-r /d; s/^(ansible|ansible-core|ansible-lint|molecule|cryptography)==.*/\1/' requirements/*.in daemon/requirements.in >"$RUN/unpinned.in"
+  { cat requirements/*.in; sed -n '/^dependencies = /,/^]/s/^  "\(.*\)",$/\1/p' daemon/pyproject.toml; } |
+    sed -E '/^-r /d; s/^(ansible|ansible-core|ansible-lint|molecule|cryptography)==.*/\1/' >"$RUN/unpinned.in"
   uv venv -q --seed --python "${python#* }" "$RUN/unpinned"
   # Without the override, the package `ansible` would hold back a new ansible-core for some weeks.
   echo ansible-core >"$RUN/overrides.in"

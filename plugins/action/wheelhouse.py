@@ -28,22 +28,24 @@ class ActionModule(ControlNodeAction):
         "python": {"type": "path", "required": True},
         "with_dependencies": {"type": "bool", "default": True},
         "archive": {"type": "path"},
+        "for_client": {"type": "bool", "default": False},
     }
     REQUIRED_PACKAGES = ()
     PATH_OPTIONS = ("cache", "archive")
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         platforms = {platform_name(each): each for each in options["platforms"]}
+        common = ["--cache", options["cache"], *(["--client"] if options["for_client"] else [])]
         if options["archive"]:
             wanted = [f"--platform={name}" for name in sorted(platforms)]
-            built = self._run_builder(sys.executable, "--cache", options["cache"], "--from-archive", options["archive"], *wanted)
+            built = self._run_builder(sys.executable, *common, "--from-archive", options["archive"], *wanted)
         else:
-            built = {name: self._build(options, platform) for name, platform in sorted(platforms.items())}
+            common += [] if options["with_dependencies"] else ["--without-dependencies"]
+            built = {
+                name: self._run_builder(options["python"], *common, "--python", platform["python"], "--architecture", platform["architecture"])
+                for name, platform in sorted(platforms.items())
+            }
         return {"changed": any(each["changed"] for each in built.values()), "wheelhouses": built}
-
-    def _build(self, options: dict[str, t.Any], platform: t.Mapping[str, str]) -> dict[str, t.Any]:
-        arguments = ["--cache", options["cache"], "--python", platform["python"], "--architecture", platform["architecture"]]
-        return self._run_builder(options["python"], *arguments, *([] if options["with_dependencies"] else ["--without-dependencies"]))
 
     def _run_builder(self, python: str, *arguments: str) -> dict[str, t.Any]:
         command = [python, str(BUILDER), *arguments]

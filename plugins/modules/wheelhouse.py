@@ -38,6 +38,11 @@ options:
   archive:
     description: The C(sso_wheelhouse_archive). If it is not empty, the task takes all packages from it, and does not run pip.
     type: path
+  for_client:
+    description: Whether to include only the packages that C(ssoctl) needs on a client.
+    type: bool
+    default: false
+    version_added: 0.5.0
 extends_documentation_fragment:
   - holdfast.sso._control_node.attributes
 attributes:

@@ -18,11 +18,11 @@ import yaml
 pytestmark = pytest.mark.medium
 
 PROJECT = Path(__file__).parents[2]
-# A fake pip. Its wheel of ssod is the source of `ssod/__init__.py` with a comment, so a test can get different wheels from the same sources.
-# The real pip does that too if the umask or the version of setuptools differs.
+# A fake Python with pip and flit_core. Its wheel of ssod is the source of `ssod/__init__.py` with a comment, so a test can get different wheels
+# from the same sources. The real build does that too if the umask or the version of flit_core differs.
 PIP = """#!/bin/sh
 for word; do
-  case $before in --wheel-dir) name=ssod-0.1.0-py3-none-any.whl folder=$word ;; --dest) name=pip-25.0-py3-none-any.whl folder=$word ;; esac
+  case $before in --outdir) name=ssod-0.1.0-py3-none-any.whl folder=$word ;; --dest) name=pip-25.0-py3-none-any.whl folder=$word ;; esac
   before=$word
 done
 { cat "$word/src/ssod/__init__.py" 2>/dev/null; echo "# {bytes}"; } >"$folder/$name"
@@ -60,7 +60,7 @@ def update_dependency(daemon: Path) -> None:
 def test_two_builds_of_one_release_have_different_versions_and_directories(tmp_path: Path, change: t.Callable[[Path], None]) -> None:
     daemon = tmp_path / "daemon"
     (daemon / "src/ssod/b").mkdir(parents=True)
-    for name in ("src/ssod/b/x.py", "requirements.txt", "requirements-pip.txt"):
+    for name in ("src/ssod/b/x.py", "requirements.txt", "requirements-pip.txt", "requirements-client.txt"):
         (daemon / name).touch()
     shutil.copy(PROJECT / "daemon/src/ssod/__init__.py", daemon / "src/ssod")
     first = build(tmp_path, "--daemon", daemon)

@@ -25,7 +25,7 @@ SSOD = "ssod-1.0.0-py3-none-any.whl"
 # A fake pip. It packs the sources, and its packages contain their own names.
 PIP = f"""#!/bin/sh
 for word; do
-  case $before in --wheel-dir | --dest) folder=$word ;; --python-version) python=$word ;; --platform) platform=${{word##*28_}} ;; esac
+  case $before in --outdir | --dest) folder=$word ;; --python-version) python=$word ;; --platform) platform=${{word##*28_}} ;; esac
   before=$word
 done
 case $word in
@@ -56,6 +56,7 @@ class Place:
         wheels = [f"msgspec-3.{minor}-{architecture}.whl" for minor in range(11, 15) for architecture in ("x86_64", "aarch64")]
         (path / "daemon/requirements.txt").write_text(lock("colorama==1 ; sys_platform == 'win32'", "other") + lock("msgspec==1", *wheels))
         (path / "daemon/requirements-pip.txt").write_text(lock("pip==1", "pip.whl"))
+        (path / "daemon/requirements-client.txt").touch()
         (path / "pip").write_text(PIP)
         (path / "pip").chmod(0o755)
         self.make("--archive", "wheels.tar")
@@ -157,7 +158,7 @@ def test_command_for_a_new_platform_keeps_the_others(place: Place) -> None:
 
 
 @pytest.mark.slow
-def test_real_pip_builds_ssod_only_with_the_locked_setuptools(tmp_path: Path) -> None:
+def test_real_pip_builds_ssod_only_with_the_locked_backend(tmp_path: Path) -> None:
     daemon = tmp_path / "daemon"
     subprocess.run(["cp", "-r", PROJECT / "daemon", daemon], check=True)
     command = [sys.executable, BUILDER, "--daemon", daemon, "--cache", tmp_path / "cache", "--without-dependencies"]
@@ -168,4 +169,12 @@ def test_real_pip_builds_ssod_only_with_the_locked_setuptools(tmp_path: Path) ->
     subprocess.run(command, check=True)
     with zipfile.ZipFile(next(tmp_path.glob("cache/ssod-*/*.whl"))) as wheel:
         (about,) = (wheel.read(name).decode() for name in wheel.namelist() if name.endswith("/WHEEL"))
-    assert f"Generator: setuptools ({re.findall('setuptools==([0-9.]+)', locked)[0]})" in about
+    assert f"Generator: flit {re.findall('flit-core==([0-9.]+)', locked)[0]}" in about
+
+
+def test_client_gets_only_its_packages_and_is_marked_as_one(place: Place) -> None:
+    server, client = (json.loads(place.make("--from-archive", "wheels.tar", "--platform=3.13 x86_64", *more))["3.13 x86_64"] for more in ([], ["--client"]))
+    members = read_members(Path(client["archive"]))
+    assert read_members(Path(server["archive"])).keys() - members.keys() == {"msgspec-3.13-x86_64.whl"}
+    assert members["requirements.txt"] == (place.path / "daemon/requirements-client.txt").read_bytes()
+    assert (client["directory"], client["sha256"]) == (server["directory"], f"{server['sha256']}-client")

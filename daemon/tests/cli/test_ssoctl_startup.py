@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
+import tomllib
+from pathlib import Path
 
 import pytest
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 
 from ssod import __version__
-from ssod.cli.main import COMMAND_LOCATIONS
+from ssod.cli.main import COMMAND_LOCATIONS, SERVER_PACKAGES
+
+DAEMON = Path(__file__).parents[2]
+# Python code after which the packages that a client lacks cannot be imported.
+AS_CLIENT = f"import sys; sys.modules.update(dict.fromkeys({sorted(SERVER_PACKAGES)})); import ssod.cli.main as m"
 
 
 def test_version_is_printed_without_asking_ssod(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -42,3 +49,30 @@ def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
     commands = {f"ssod.cli.{module}" for module, _attribute in COMMAND_LOCATIONS.values()}
     assert commands & set(result.stdout.split()) == {"ssod.cli.server.status"}
+
+
+def test_client_lacks_only_the_packages_of_a_server() -> None:
+    dependencies = tomllib.loads((DAEMON / "pyproject.toml").read_text())["project"]["dependencies"]
+    lacking = {re.split(r"[<>=[]", each)[0] for each in dependencies} - set((DAEMON / "requirements-client.in").read_text().split())
+    assert {each.lower().removeprefix("python-").replace("-", "_") for each in lacking} == SERVER_PACKAGES
+
+
+def test_client_has_the_versions_of_a_server() -> None:
+    client, server = ((DAEMON / name).read_text().split() for name in ("requirements-client.txt", "requirements.txt"))
+    assert {word for word in client if "==" in word or word.startswith("--hash")} <= set(server)
+
+
+@pytest.mark.medium
+def test_client_can_load_every_command_and_the_delivery_service() -> None:
+    modules = [f"ssod.{each.parent.name}.{each.stem}" for each in DAEMON.glob("src/ssod/[cdr]*/[a-z]*.py")]
+    wanted = [each for each in modules if each.split(".")[1] in {"client", "deliveries", "remote"}]
+    subprocess.run([sys.executable, "-c", f"{AS_CLIENT}, {', '.join(wanted)}; sys.exit(m.run(['--help']))"], check=True)
+
+
+@pytest.mark.medium
+def test_client_refuses_a_command_that_needs_a_server(tmp_path: Path) -> None:
+    (tmp_path / "sso.db").touch()
+    words = ["database", "migrate", "--database", f"sqlite:///{tmp_path}/sso.db"]
+    command = [sys.executable, "-c", f"{AS_CLIENT}; sys.exit(m.run({words}))"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, "run it on an SSO server" in done.stderr) == (1, True), done.stderr

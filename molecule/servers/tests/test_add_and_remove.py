@@ -26,6 +26,7 @@ def test_host_is_a_client_before_it_becomes_a_server(env: Environment, tmp_path:
     (inventory := tmp_path / "client.yml").write_text("sso_clients: {hosts: {s2: }}")
     with env.using(inventories=[*env.inventories[:-1], inventory]):
         env.run_playbook("site", "--limit", "s2")
+    assert int(env.ssh("s2", "du -sm /opt/ssod").split()[0]) <= 60, "a client has the packages of a server"
     env.ssh("s2", f"rm -rf {STOLEN_CLIENT_DIR} && cp -a /etc/ssoctl/tls {STOLEN_CLIENT_DIR}")
 
 

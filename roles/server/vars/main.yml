@@ -136,6 +136,7 @@ _sso_left_out: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sor
 _sso_is_checked: false         # site.yml has run tasks/environment.yml
 _sso_tests_ports: false        # tasks/check/platform.yml tests the ports too
 _sso_is_scratch: false         # the role recovery installs a temporary ssod
+_sso_installs_client: false    # the role client installs ssoctl, without the packages of ssod
 _sso_restores_database: false  # restore_database.yml has not filled the database yet
 _sso_awaits_restore: false     # recover.yml enrols the servers later, when it has restored the master secret
 _sso_starts_unchecked: false   # recover.yml adopts the rights later

@@ -1,7 +1,8 @@
 """Connects the commands, and converts their errors to an exit code and a few lines on standard error."""
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -65,6 +66,8 @@ COMMANDS_BY_HELP_PANEL = {
         "openapi": ("server.openapi", "openapi"),
     },
 }
+# A client gets none of these packages.
+SERVER_PACKAGES = frozenset({"alembic", "httpcore", "pkcs11", "prometheus_client", "psycopg", "sqlalchemy", "uvloop", "zstandard"})
 COMMAND_LOCATIONS = {name: location for group in COMMANDS_BY_HELP_PANEL.values() for name, location in group.items()}
 
 
@@ -140,7 +143,8 @@ def run(arguments: Sequence[str] | None = None) -> int:
     try:
         if hint := hints.find_entsso_command_hint(words, COMMAND_LOCATIONS):
             raise hint
-        build_cli(*needed).main(args=argv, prog_name="ssoctl", obj=steps)
+        with _explaining_missing_packages():
+            build_cli(*needed).main(args=argv, prog_name="ssoctl", obj=steps)
     except CliError as error:
         print_error(error)
         return error.exit_code
@@ -155,6 +159,17 @@ def run(arguments: Sequence[str] | None = None) -> int:
         _report_interruption(steps)
         return ExitCode.INTERRUPTED
     return ExitCode.OK
+
+
+@contextmanager
+def _explaining_missing_packages() -> Iterator[None]:
+    try:
+        yield
+    except ModuleNotFoundError as error:
+        package = str(error.name).partition(".")[0]
+        if package not in SERVER_PACKAGES:
+            raise
+        raise CliError(f"this command needs {package}, which a client lacks", next_step="run it on an SSO server") from None
 
 
 def _report_interruption(steps: ChangeStepLog) -> None:

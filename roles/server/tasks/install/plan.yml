@@ -13,6 +13,7 @@
     python: "{{ sso_wheelhouse_python }}"
     archive: "{{ sso_wheelhouse_archive | holdfast.sso.full_path }}"
     with_dependencies: "{{ sso_install_from != 'index' }}"
+    for_client: "{{ _sso_installs_client }}"
   run_once: true
   register: __sso_built
 

@@ -1,5 +1,5 @@
 ---
-# Installs the same build as on a server, for the role client. Nothing of it runs as a daemon.
+# For the role client. Installs the same build as on a server, without the packages that only ssod needs.
 - name: Decide which of the next steps have work
   ansible.builtin.import_tasks: install/plan.yml
 
