@@ -19,6 +19,8 @@ options:
   _terms:
     description:
       - The configurations, each as C(APPLICATION/NAME).
+      - Without any, the lookup only loads its code and the key of its certificate, and asks no server. If a task's name does that, all
+        later lookups of the run start faster.
     type: list
     elements: str
     required: true
@@ -42,6 +44,12 @@ seealso:
 EXAMPLES = r"""
 # In group_vars/all.yml, after one run of issue_certificate.yml:
 #   sso_lookup_certificate: ansible.example.com
+
+# Ansible evaluates the name of a task in its main process, and later tasks inherit what is loaded there.
+- name: Load the lookups of Holdfast{{ query('holdfast.sso.config') | join }}
+  ansible.builtin.debug:
+    verbosity: 9
+  run_once: true
 
 - name: Write the gateway's password to its file
   ansible.builtin.copy:

@@ -21,6 +21,7 @@ import threading
 import typing as t
 
 import pytest
+import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultSecret
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
@@ -31,7 +32,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import list_endpoints
 
-SHARED = runpy.run_path(str(pathlib.Path(__file__).resolve().parents[4] / "daemon/tests/support/reader_cases.py"))
+PROJECT = pathlib.Path(__file__).resolve().parents[4]
+SHARED = runpy.run_path(str(PROJECT / "daemon/tests/support/reader_cases.py"))
 
 
 class Site:
@@ -181,19 +183,37 @@ def test_error_names_the_reason_of_each_server(site: Site) -> None:
     assert site.asked == ["m1"]
 
 
-@pytest.mark.medium
-def test_lookup_finds_the_servers_when_it_is_read_through_hostvars(site: Site) -> None:
-    site.add_server("m1", 200)
+def run_ansible(site: Site, *arguments: str) -> str:
+    """The host web1 has the variable `server`, which is a lookup. Returns the output."""
     web = {"sso_lookup_certificate": str(site.root), "server": "{{ lookup('holdfast.sso.config', 'billing/db', field='server') }}"}
     (site.root / "hosts.yml").write_text(json.dumps({"sso_servers": {"hosts": site.hostvars}, "web": {"hosts": {"web1": web}}}))
     (site.root / "password").write_text("password")
     (site.root / "ansible_collections/holdfast").mkdir(parents=True)
-    (site.root / "ansible_collections/holdfast/sso").symlink_to(pathlib.Path(__file__).resolve().parents[4])
+    (site.root / "ansible_collections/holdfast/sso").symlink_to(PROJECT)
     variables = {"PATH": os.defpath, "LC_ALL": "C.UTF-8", "HOME": str(site.root), "ANSIBLE_COLLECTIONS_PATH": str(site.root)}
-    command = [sys.executable, "-m", "ansible", "adhoc", "localhost", "-i", "hosts.yml", "--vault-password-file", "password"]
-    command += ["-m", "debug", "-a", "msg='read from {{ hostvars.web1.server }}'"]
+    command = [sys.executable, "-m", "ansible", *arguments, "-i", "hosts.yml", "--vault-password-file", "password"]
     done = subprocess.run(command, cwd=site.root, env=variables, input="", capture_output=True, text=True, check=False)
-    assert "read from m1" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+@pytest.mark.medium
+def test_lookup_finds_the_servers_when_it_is_read_through_hostvars(site: Site) -> None:
+    site.add_server("m1", 200)
+    assert "read from m1" in run_ansible(site, "adhoc", "localhost", "-m", "debug", "-a", "msg='read from {{ hostvars.web1.server }}'")
+
+
+@pytest.mark.medium
+def test_first_task_of_the_guide_keeps_the_key_and_no_value(site: Site) -> None:
+    site.add_server("m1", 200)
+    guide = (PROJECT / "docs/guide/move-from-ansible-vault.md").read_text(encoding="utf-8")
+    (first,) = yaml.safe_load(guide.partition("Begin such a play with this task:\n\n```yaml")[2].partition("```")[0])
+    # Only a key that the main process has loaded can work after this.
+    damage = {"copy": {"content": "no key", "dest": f"{site.root}/client.key"}, "vars": {"ansible_connection": "local"}}
+    read = {"assert": {"that": "server == 'm1'"}}
+    (site.root / "play.json").write_text(json.dumps([{"hosts": "web", "gather_facts": False, "tasks": [first, damage, read, read]}]))
+    run_ansible(site, "playbook", "play.json")
+    assert site.asked == ["m1", "m1"]
 
 
 def test_wrong_files_are_named(site: Site) -> None:
