@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import dataclasses
 import datetime
+import functools
 import json
 import re
 import typing as t
@@ -84,19 +85,34 @@ def find_unused_definitions(
 ) -> list[str]:
     """Warnings of the values in `files` that none of the `hosts` gets. A line would replace such a value, although it is not stored."""
 
+    @functools.cache
+    def list_owners(name: str) -> list[str]:
+        return [host for host, variables in hosts.items() if name in variables]
+
+    @functools.cache  # Ansible evaluates a variable again at each read
+    def list_values(name: str) -> set[object]:
+        return {_to_hashable(_to_plain(hosts[host][name])) for host in list_owners(name)}
+
     def is_used(name: str, value: object) -> bool:
         try:
             plain = _to_plain(value)
         except (AnsibleError, _Unfit):
             return False
-        is_template = _has_template(value)  # its values are elsewhere, or the hosts have them
-        return any(name in each and (is_template or _to_plain(each[name]) == plain) for each in hosts.values())
+        if _has_template(value):  # its values are elsewhere, or the hosts have them
+            return bool(list_owners(name))
+        return _to_hashable(plain) in list_values(name)
 
     warnings = []
     for file, variables in files.items():
         if unused := [name for name, value in variables.items() if (name in names or (prefix and name.startswith(prefix))) and not is_used(name, value)]:
             warnings.append(f"NOT IMPORTED: no host of this run gets these values of {file}, so keep them there: {', '.join(unused)}")
     return warnings
+
+
+def _to_hashable(plain: object) -> object:
+    if isinstance(plain, dict):
+        return frozenset((key, _to_hashable(each)) for key, each in plain.items())
+    return tuple(map(_to_hashable, plain)) if isinstance(plain, list) else plain
 
 
 def _has_template(value: object) -> bool:

@@ -68,6 +68,19 @@ def test_value_that_no_host_gets_is_named() -> None:
     assert [each.partition("values of ")[2] for each in warnings] == ["all, so keep them there: v_a", "empty, so keep them there: v_c"]
 
 
+def test_each_value_of_a_host_is_read_once() -> None:
+    reads = []
+
+    class Variables(dict[str, t.Any]):
+        def __getitem__(self, name: str) -> t.Any:
+            reads.append(name)
+            return super().__getitem__(name)
+
+    files = {f"web{number}": {"v_smtp": {"users": [number]}} for number in range(50)}
+    assert find_unused_definitions(files, {name: Variables(each) for name, each in files.items()}, "v_", []) == []
+    assert len(reads) == len(files)
+
+
 def test_nothing_is_imported_without_a_prefix_or_a_name() -> None:
     assert "no variable is named" in find_variables({"a": {"x": "y"}}, "", [], "app", "main").errors[0]
 
