@@ -26,47 +26,8 @@
       changed_when: false
       when: "'sso_cluster' not in group_names and 'agent' in _sso_checked.parts"
 
-- name: Plan the members of the cluster, and refuse a change that could split it
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster', '_sso_former_members') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Plan the members of the cluster
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster
-        tasks_from: preflight
-      vars:
-        _sso_also_asked: "{{ ansible_play_hosts }}"
-      # Skip this if the master joins a database cluster that others manage.
-      when: &cluster_is_ours not (sso_topology == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
-
-- name: Run the quorum device
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_quorum_device') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Run the quorum device
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster
-        tasks_from: quorum_device
-
-- name: Form the cluster
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Form the cluster
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster
-      vars:
-        _sso_is_planned: true
-      when: *cluster_is_ours
+- name: In a cluster topology, form the cluster
+  ansible.builtin.import_playbook: cluster/form.yml
 
 - name: Run the SSO database
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
@@ -80,17 +41,8 @@
         name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
       when: not (sso_topology | default('standby_promotion') == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
 
-- name: Give a rebuilt cluster its master
-  hosts: "{{ 'sso_cluster' if _sso_lost_members is defined else '!all' }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Give a rebuilt cluster its master
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster_master
-        tasks_from: first_master
+- name: In rebuild_cluster.yml, give the cluster its master
+  ansible.builtin.import_playbook: cluster/first_master.yml
 
 - name: Run the SSO servers
   hosts: sso_servers
@@ -106,17 +58,8 @@
       vars:
         _sso_is_checked: true
 
-- name: Let the cluster choose the master
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Let the cluster choose the master
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster_master
-      when: not (ansible_check_mode and _sso_member_plan.steps | default([]))  # then the cluster still has its old members
+- name: In a cluster topology, let the cluster choose the master
+  ansible.builtin.import_playbook: cluster/choose_master.yml
 
 - name: Give the environment its master, and check that every server holds its secret
   hosts: sso_servers
@@ -125,12 +68,6 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Repair the database of a rebuilt cluster, and remove the lost members
-      ansible.builtin.include_role:
-        name: holdfast.sso.recovery
-        tasks_from: rebuilt_cluster
-      when: _sso_lost_members is defined
-
     - name: Give the environment its master
       ansible.builtin.include_role:
         name: holdfast.sso.master
@@ -206,18 +143,8 @@
         _sso_has_new_server: "{{ true in ansible_play_hosts | map('extract', hostvars, '_sso_is_unconfigured') | select('defined') }}"
       run_once: true
 
-- name: Check that every member of the cluster could take over
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Check that every member could take over
-      ansible.builtin.include_role:
-        name: holdfast.sso.cluster_master
-        tasks_from: failover
-      when: not ansible_check_mode and _sso_is_restoring is not defined  # an unfit member must not stop a restore
+- name: In a cluster topology, check that every member could take over
+  ansible.builtin.import_playbook: cluster/check_failover.yml
 
 - name: Report, and with sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/report.yml

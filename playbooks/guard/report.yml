@@ -10,6 +10,7 @@
   vars_files: ../vars/connection.yml
   tasks:
     - name: Report, and with sso_strict, fail if something needs attention
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: report
+        public: false

@@ -1,0 +1,25 @@
+---
+# A part of site.yml, after the servers have started.
+- name: Let the cluster choose the master
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_cluster') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars_files: ../vars/connection.yml
+  tasks:
+    - name: Let the cluster choose the master
+      ansible.builtin.include_role:
+        name: holdfast.sso.cluster_master
+      when: not (ansible_check_mode and _sso_member_plan.steps | default([]))  # then the cluster still has its old members
+
+- name: Repair the database of a rebuilt cluster, and remove the lost members
+  hosts: "{{ 'sso_servers' if _sso_lost_members is defined else '!all' }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars_files: ../vars/connection.yml
+  tasks:
+    - name: Repair the database of a rebuilt cluster, and remove the lost members
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: rebuilt_cluster
