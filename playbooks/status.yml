@@ -43,6 +43,11 @@
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: status
+      vars:
+        # Do not wait again for a server that has not answered the first play.
+        _sso_connection_error: >-
+          {{ __sso_status.results | default([]) | selectattr('item', 'eq', inventory_hostname) | selectattr('reachable', 'defined')
+             | map(attribute='msg') | last | default('') }}
 
 - name: Report, and with sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/report.yml

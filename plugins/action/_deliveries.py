@@ -23,7 +23,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
-from ansible_collections.holdfast.sso.plugins.plugin_utils._login import ask_patiently
+from ansible_collections.holdfast.sso.plugins.plugin_utils._login import UNFINISHED_LOGIN, ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
@@ -32,6 +32,8 @@ SPEC = {
     "act": {"type": "str", "choices": ["read", "apply", "mock"], "required": True},
     "deliveries": {"type": "list", "elements": "dict"},
     "metrics_directory": {"type": "str", "default": ""},
+    # For `read`: why an earlier task of this run could not connect to the host.
+    "connection_error": {"type": "str", "default": ""},
 }
 VARIABLES = ("sso_deliveries", "sso_client_metrics_directory", "sso_client_group")
 ASK_SERVERS = """file=$(mktemp) || exit
@@ -55,6 +57,8 @@ class ActionModule(DeliveryAction):
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         if options["act"] == "mock":
             return self._mock_list(options["deliveries"] or [], task_vars or {})
+        if options["connection_error"] and not UNFINISHED_LOGIN.search(options["connection_error"]):  # a slow host gets another chance
+            return {"changed": False, "reachable": False, "msg": options["connection_error"]}
         return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
 
     def _mock_list(self, entries: list[object], task_vars: dict[str, t.Any]) -> Result:
