@@ -83,6 +83,7 @@ import shutil
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
 
 SPEC: dict[str, t.Any] = {
     "path": {"type": "path", "required": True},
@@ -93,6 +94,7 @@ SPEC: dict[str, t.Any] = {
     "state": {"type": "str", "choices": ["empty", "absent"], "default": "empty"},
 }
 INSTALLED_SSOCTL = "/opt/ssod/current/bin/ssoctl"
+INSTALLED_BUILD = "/opt/ssod/current/.wheelhouse"
 USERS = "root:x:0:0:root:/root:/usr/sbin/nologin\nproof:x:61000:61000::/:/usr/sbin/nologin\n"
 NO_SUCH_UNIT = 5  # an exit code of systemctl
 
@@ -118,8 +120,10 @@ def make_place(place: pathlib.Path, credentials: pathlib.Path, programs: t.Mappi
 
 
 def has_suitable_ssod(module: AnsibleModule) -> bool:
-    """An older ssod does not have this command."""
-    return os.path.exists(INSTALLED_SSOCTL) and module.run_command([INSTALLED_SSOCTL, *module.params["ssoctl_command"].split(), "--help"])[0] == 0
+    """An older ssod does not have this command, and a client lacks the packages for it."""
+    if not os.path.exists(INSTALLED_SSOCTL) or (read_file_if_exists(INSTALLED_BUILD) or b"").strip().endswith(b"-client"):
+        return False
+    return module.run_command([INSTALLED_SSOCTL, *module.params["ssoctl_command"].split(), "--help"])[0] == 0
 
 
 def main() -> None:
