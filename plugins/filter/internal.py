@@ -53,7 +53,9 @@ class FilterModule:
             "platform_errors": make_jinja_filter(platforms.HostPlatform, platforms.platform_errors),
             "platform_warnings": platforms.platform_warnings,
             "possible_signers": rights.possible_signers,
-            "promotion_errors": make_jinja_filter(promotion.PromotionPreflight, promotion.promotion_errors),
+            "promotion_errors": make_jinja_filter(
+                promotion.PromotionPreflight, promotion.promotion_errors, {"look": "info", "trial": "dry_run", "moved": "database_resource"}
+            ),
             "recovery_errors": make_jinja_filter(recovery.RecoveryPreflight, recovery.recovery_errors),
             "removal_errors": servers.removal_errors,
             "restart_order": restart.restart_order,

@@ -35,6 +35,26 @@ def expected_epoch(*, planned: int, step_down: Fields, info: Fields) -> int:
     return int(environment["epoch"] if environment and environment["master"] is None else planned)
 
 
+def servers_to_wait_for(*, plan: Fields, info: Fields, step_down: Fields) -> list[str]:
+    """The servers that must confirm the master secret, or [] for all. `info` is the new master's answer from before the promotion.
+
+    A lost master is left out. After a rollback, the activation may have changed the list of servers, so that of `info` is useless.
+    """
+    if plan["is_done"] or plan["is_cluster"] or "master" in step_down or info.get("rollback"):
+        return []
+    return [each["name"] for each in info["servers"] if each["name"] != plan["other_master"]]
+
+
+def describe_failed_activation(*, host: str, plan: Fields, activation: Fields) -> str:
+    """The heading above `activation_errors`."""
+    if plan["is_done"] or plan["is_cluster"]:
+        return f"{host} was made the master, but it has not checked the database for a rollback"
+    is_refused = activation.get("problem") == "activation-refused" and "nothing was changed" in activation["msg"]
+    if is_refused and not (plan["preparations"] or plan["steps_down"]):
+        return "the promotion was refused, and nothing was changed"
+    return f"{host} does not act as the master"
+
+
 def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fields) -> list[str]:
     """Why the activation has failed. `info` is the host's answer from afterwards."""
     environment = info.get("environment") or {}
@@ -58,7 +78,7 @@ def overruled_errors(*, host: str, info: Fields) -> list[str]:
 
 def cut_off_errors(*, host: str, plan: Fields, info: Fields) -> list[str]:
     """The servers that have reported since the promotion, but have no connection to the host. No run has tested the ports between plain servers."""
-    if (plan["is_listed"] and not plan["becomes_standby"]) or not (info.get("everywhere") and info["environment"]):
+    if not plan["was_plain"] or not (info.get("everywhere") and info["environment"]):
         return []
     silent = {each["name"] for each in info["everywhere"]["servers"] if not each["answers"]} - {plan["old_master"]}
     return [

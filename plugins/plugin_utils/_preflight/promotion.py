@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether promote_master.yml may start, and what it must do.
+"""Decides whether promote_master.yml may start. _master/promotion_plan.py decides what it must do.
 
 ssod decides whether a server is fit to be the master. This file adds what only the control node knows: the inventory, the cluster and the
 backups. To add a condition, see CONTRIBUTING.md.
@@ -18,7 +18,6 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.master import move_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import is_forbidden_as_master, may_become_master
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
@@ -34,15 +33,20 @@ PLAIN_SERVER_CONDITION = "server.may_become_master is false in its configuration
 
 @dataclasses.dataclass(frozen=True)
 class PromotionPreflight:
-    """The arguments of the filter promotion_errors. plugins/filter/promotion_errors.yml describes them."""
+    """What is known before a promotion of `host`.
+
+    `info` and `dry_run` are its results of the modules server_info and master_server, also if they have failed. `cluster` is the output of
+    tasks/promote/ask_cluster.yml, and `obstacles` are what would prevent a failover there. `restore` has the reasons why the master secret
+    could not be restored. `is_left_out` says whether --limit leaves the host out.
+    """
 
     host: str
     groups: Groups
-    look: ServerInfo
-    trial: t.Mapping[str, t.Any] | None = None
+    info: ServerInfo
+    dry_run: t.Mapping[str, t.Any] | None = None
     topology: str = STANDBY_TOPOLOGY
     database: str = "postgresql"
-    moved: str = ""
+    database_resource: str = ""
     cluster: str = ""
     restore: t.Sequence[str] = ()
     expected_epoch: str | int | None = None
@@ -52,11 +56,11 @@ class PromotionPreflight:
 
     @property
     def environment(self) -> t.Mapping[str, t.Any]:
-        return self.look.get("environment") or {}
+        return self.info.get("environment") or {}
 
     @property
     def server(self) -> t.Mapping[str, t.Any]:
-        return self.look.get("server") or {}
+        return self.info.get("server") or {}
 
     @property
     def other_candidates_text(self) -> str:
@@ -70,8 +74,17 @@ class PromotionPreflight:
         return self.environment.get("master") == self.host and self.server.get("mastership") == "active"
 
     @property
+    def is_done(self) -> bool:
+        """Whether the host is the master already, and would stay it after a restart."""
+        return self.is_already_master and not self.needs_restart
+
+    @property
+    def is_cluster(self) -> bool:
+        return self.topology != STANDBY_TOPOLOGY
+
+    @property
     def enrolment(self) -> t.Mapping[str, t.Any]:
-        return next((each for each in self.look.get("servers") or () if each["name"] == self.host), {})
+        return next((each for each in self.info.get("servers") or () if each["name"] == self.host), {})
 
     @property
     def is_listed(self) -> bool:
@@ -91,7 +104,7 @@ class PromotionPreflight:
     @property
     def has_working_master(self) -> bool:
         """Whether the master has answered the host just now. A server still counts as attached for seconds after a power cut."""
-        peers = (self.look.get("everywhere") or {}).get("servers") or ()
+        peers = (self.info.get("everywhere") or {}).get("servers") or ()
         is_serving = any(each["answers"] and each["mastership"] == "active" and each["name"] != self.host for each in peers)
         return is_serving and self.server.get("state") == "attached"
 
@@ -106,29 +119,10 @@ class PromotionPreflight:
             return not (has_sealed_copy or self.has_working_master)
         return not self.is_already_master and key_id not in (self.server.get("held_key_ids") or ())
 
-
-def plan_promotion(promotion: PromotionPreflight) -> dict[str, t.Any]:
-    """What the run must do, according to the candidate's answer. The `epoch`, the `key_id` and the `old_master` are those from before."""
-    environment = promotion.environment
-    old_master = environment.get("master") or ""
-    is_other_server = old_master != promotion.host and old_master in promotion.groups.get("sso_servers", ())
-    return {
-        "answers": bool(promotion.server),
-        "epoch": environment.get("epoch"),
-        "key_id": environment.get("current_key_id") or "",
-        "old_master": old_master,
-        "old_master_acts": is_other_server and master_is_active(environment),
-        "is_done": promotion.is_already_master and not promotion.needs_restart,
-        "is_listed": promotion.is_listed,
-        "becomes_standby": promotion.becomes_standby,
-        "needs_restart": promotion.needs_restart,
-        "has_working_master": promotion.has_working_master,
-        "needs_restore": promotion.needs_restore,
-        # After a rollback, the host may lack other secrets than the database's current one. They may be lost for good, so they refuse nothing.
-        "missing_key_ids": [] if promotion.needs_restore else (promotion.look.get("rollback") or {}).get("missing_key_ids", []),
-        # The resource that the cluster must move. The master follows the database.
-        "resource": promotion.moved if promotion.topology == "database_cluster" else "sso-master-clone",
-    }
+    @property
+    def missing_key_ids(self) -> list[str]:
+        """The other secrets that the host lacks after a rollback. They may be lost for good, so they refuse nothing."""
+        return [] if self.needs_restore else list((self.info.get("rollback") or {}).get("missing_key_ids", ()))
 
 
 def promotion_errors(promotion: PromotionPreflight) -> list[str]:
@@ -139,7 +133,7 @@ def promotion_errors(promotion: PromotionPreflight) -> list[str]:
     if host not in promotion.groups.get("sso_servers", ()):
         return [f"sso_new_master is {host}, which is not in group sso_servers: name one of {alternatives}"]
     if not promotion.server:
-        reason = promotion.look.get("msg") or "no reason is known"
+        reason = promotion.info.get("msg") or "no reason is known"
         return [f"{host} does not answer: {reason}. Others that can be the master: {alternatives}", *_cluster_promotion_errors(promotion)]
     if promotion.server.get("removed"):
         return [f"{host} was removed from the environment, and must not get the master secret. Others that can be the master: {alternatives}"]
@@ -155,7 +149,7 @@ def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     if promotion.topology == "database_cluster" and promotion.database == "external" and not promotion.is_already_master:
         yield (
             "the master follows a database cluster that others run: move its primary, and the master follows"
-            f" (crm_resource --move --promoted --resource {promotion.moved} --node {host})"
+            f" (crm_resource --move --promoted --resource {promotion.database_resource} --node {host})"
         )
     if promotion.server.get("unfit") and not promotion.needs_restore:
         yield f"{host} is not fit to be the master: {'; '.join(promotion.server['unfit'])}"
@@ -165,12 +159,12 @@ def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 
 
 def _is_online_with_quorum(output: str) -> bool:
-    """`output` comes from tasks/promote/preflight.yml: the XML of crm_mon and, in the last line, the cluster's name for the host."""
+    """`output` comes from tasks/promote/ask_cluster.yml: the XML of crm_mon and, in the last line, the cluster's name for the host."""
     return 'with_quorum="true"' in output and output.splitlines()[-1] in re.findall(r'<node name="([^"]+)"[^>]* online="true"', output)
 
 
 def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
-    database = promotion.look["database"]
+    database = promotion.info["database"]
     if not database["reachable"] and not any(each["kind"] == "quorum" for each in promotion.obstacles):
         yield (
             f"the SSO database cannot be reached from {promotion.host}: {database.get('detail') or 'no detail'}. Bring it back. If it is lost,"
@@ -224,11 +218,11 @@ def _unexpected_epoch_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 
 
 def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
-    dry_run = promotion.trial or {}
+    dry_run = promotion.dry_run or {}
     # An older ssod does not support this test before a restore. The test is repeated after the restore.
     if dry_run.get("problem", "malformed-request") != "malformed-request":
         conditions = dry_run.get("conditions") or [dry_run["msg"]]
-        if not promotion.look["database"]["reachable"]:  # _unreachable_database_errors says that
+        if not promotion.info["database"]["reachable"]:  # _unreachable_database_errors says that
             conditions = [each for each in conditions if not each.startswith("the SSO database cannot be reached")]
         yield from (each for each in conditions if not (promotion.needs_restart and each == PLAIN_SERVER_CONDITION))
 

@@ -1,89 +1,49 @@
 ---
-# This runs in an incident: it has few tasks, gathers no facts, asks nothing, and refuses before it changes anything.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
+# A promotion, in its order. It runs in an incident, so it gathers no facts, asks nothing, and refuses before it changes anything.
+# docs/internals/architecture.md follows it down to the SQL.
+- name: Ask the new master, make the plan, and refuse a promotion that cannot work
+  ansible.builtin.import_tasks: promote/ask_and_refuse.yml
 
-- name: Record the time
-  ansible.builtin.import_tasks: record_step.yml
+- name: Do what only a rare promotion needs
   vars:
-    _sso_step: start
-
-- name: Ask the new master for its state
-  ansible.builtin.import_tasks: promote/ask_candidate.yml
-
-- name: Choose a backup, in case the new master lacks a secret
-  ansible.builtin.import_tasks: restore/choose_backup.yml
-  vars:
-    _sso_wanted_key_id: "{{ _sso_promotion.missing_key_ids | first | default(_sso_promotion.key_id) }}"
-
-- name: Refuse a promotion that cannot work
-  ansible.builtin.import_tasks: promote/preflight.yml
-
-- name: Make a plain server a standby
-  ansible.builtin.include_tasks: promote/make_standby.yml
-  when: _sso_promotion.becomes_standby
-
-# An interrupted site.yml may have written ssod.toml for a plain server, and the new master would stop at its next start.
-- name: Keep a standby that the inventory lists as a plain server
-  ansible.builtin.include_role:
-    name: holdfast.sso.server
-    tasks_from: standby/allow
-    apply:
-      delegate_to: "{{ _sso_candidate }}"
-      run_once: true
-  when: not (_sso_promotion.is_listed or _sso_promotion.needs_restart or _sso_is_cluster)
-
-- name: Give the new master the secrets that a rollback has taken
-  ansible.builtin.include_tasks: promote/restore_missing.yml
-  when: _sso_promotion.missing_key_ids is truthy and not (ansible_check_mode and _sso_promotion.needs_restart)
+    _sso_contents:
+      - make_standby     # if the new master is a plain server
+      - keep_standby     # if it is a standby, and the inventory lists it as a plain server
+      - restore_missing  # if a rollback has taken some of its secrets
+      - restore_secret   # if it lacks the current secret
+      - move             # if a cluster chooses the master
+  ansible.builtin.include_tasks: "promote/{{ _sso_preparation }}.yml"
+  loop: "{{ _sso_contents | select('in', _sso_promotion.preparations) }}"
+  loop_control:
+    loop_var: _sso_preparation
 
 - name: Promote
-  when: not _sso_promotion.is_done
-  block:
-    # Do this before the old master steps down. If the backup cannot be decrypted, the old master stays.
-    - name: Give the new master the master secret
-      ansible.builtin.include_tasks: promote/restore_secret.yml
-      when: _sso_promotion.needs_restore and not _sso_promotion.becomes_standby
-
-    - name: Step down the old master
-      ansible.builtin.import_tasks: promote/step_down.yml
-      when: not _sso_is_cluster
-
-    - name: Activate the new master
-      ansible.builtin.include_tasks: promote/activate.yml
-      when: not _sso_is_cluster
-
-    - name: Let the cluster promote the new master
-      ansible.builtin.include_tasks: promote/move.yml
-      when: _sso_is_cluster
-
-    - name: Check that the other servers have the master secret
-      ansible.builtin.import_tasks: promote/notify_servers.yml
-
-- name: Remove the preference that an interrupted run has left
-  holdfast.sso.cluster_configuration:
-    xml: "{{ lookup('ansible.builtin.template', 'preference.xml.j2') }}"
-    state: absent
-    wait: 0
-  delegate_to: "{{ _sso_candidate }}"
-  run_once: true
-  when: _sso_promotion.is_done and 'moving' in __sso_movable.member.obstacles | default([]) | map(attribute='kind')
-
-# An activation also repairs the database, unless a cluster has asked for it. So ask for one even if the server is the master already.
-- name: Write back what the database has lost in a rollback
-  holdfast.sso.master_server:
-    state: active
-    expected_epoch: "{{ _sso_promotion.epoch }}"
-    caller: "{{ _sso_candidate_operator }}"
   become: true
-  delegate_to: "{{ _sso_candidate }}"
   run_once: true
-  register: __sso_repaired
-  when: _sso_promotion.is_done or (_sso_is_cluster and not ansible_check_mode)
+  delegate_to: "{{ _sso_candidate }}"
+  module_defaults:
+    group/holdfast.sso.sso:
+      caller: "{{ _sso_candidate_operator }}"
+  block:
+    - name: Step down the old master, if it still acts
+      ansible.builtin.include_tasks: promote/step_down.yml
+      when: _sso_promotion.steps_down
 
-- name: Prove that every server works
-  ansible.builtin.import_tasks: selftest.yml
+    # This also writes back what the database has lost in a rollback. So ask for it even if the server is the master already.
+    - name: Activate the new master
+      holdfast.sso.master_server:
+        state: active
+        # If two promotions start at the same time, only one succeeds.
+        expected_epoch: >-
+          {{ '_master.promotion_steps.expected_epoch' | holdfast.sso._decide(
+               planned=_sso_promotion.epoch, step_down=__sso_step_down, info=__sso_after_step_down) }}
+      register: __sso_activation
+      failed_when: false  # the next task reports it, with the present master
+      when: not ansible_check_mode or (_sso_promotion.can_predict_activation and __sso_step_down is not changed)
 
-- name: Report
-  ansible.builtin.import_tasks: promote/report.yml
+    - name: Stop if the activation has failed
+      ansible.builtin.include_tasks: promote/explain_failure.yml
+      when: __sso_activation is not skipped and __sso_activation.master is undefined
+
+    - name: Verify that every server works, and report
+      ansible.builtin.import_tasks: promote/verify_and_report.yml

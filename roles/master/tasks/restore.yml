@@ -25,3 +25,4 @@
   ansible.builtin.import_tasks: restore/on_host.yml
   vars:
     _sso_restore_to: "{{ sso_restore_host }}"
+    _sso_undoes_prunes: true

@@ -3,11 +3,6 @@
   holdfast.sso._require_lockstep:
   run_once: true
 
-- name: Record the time
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: start
-
 - name: Ask every server for its state
   ansible.builtin.import_tasks: gather_state.yml
 
@@ -58,23 +53,11 @@
       {{ _sso_follows_removal | default(false)
          or (__sso_before_rotation.rotation.left > 0 and __sso_before_rotation.rotation.predates_removal is true) }}
 
-- name: Record the next secret
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: next secret
-    _sso_step_result: "{{ _sso_next_key_id or ('would be generated' if _sso_is_rotating else 'none is due') }}"
-
 - name: Switch to the next secret
   when: _sso_is_rotating and not ansible_check_mode
   block:
     - name: Back up the keyring with the next secret
       ansible.builtin.include_tasks: backup/make.yml
-
-    - name: Record the backup
-      ansible.builtin.import_tasks: record_step.yml
-      vars:
-        _sso_step: verified backup
-        _sso_step_result: "{{ __sso_backup.backup.path }} on {{ _sso_current_master }}, and {{ __sso_fetched.path }} on the control node"
 
     - name: Make the next secret the current one, if every server has it
       holdfast.sso.master_secret:
@@ -86,13 +69,6 @@
       delegate_to: "{{ _sso_current_master }}"
       run_once: true
       register: __sso_rotated
-
-    - name: Record the switch
-      ansible.builtin.import_tasks: record_step.yml
-      vars:
-        _sso_step: current
-        _sso_step_result: "{{ __sso_rotated.rotation.servers | length }} servers hold it{{ _sso_left_behind }}"
-        _sso_left_behind: "{{ ', and not ' ~ sso_rotate_without | holdfast.sso.as_list | join(', ') if sso_rotate_without | holdfast.sso.as_list else '' }}"
 
 - name: Re-encrypt every value under the current secret
   ansible.builtin.include_tasks: rotate/reencrypt.yml
@@ -115,12 +91,24 @@
       delegate_to: "{{ _sso_current_master }}"
       run_once: true
 
-- name: Test that every server works
-  ansible.builtin.import_tasks: selftest.yml
-  vars:
-    _sso_candidate: "{{ _sso_current_master }}"  # this server asks the others
+- name: Let every server that answers encrypt and decrypt a test value
+  holdfast.sso.server_info:
+    everywhere: true
+    selftest: true
+    caller: "{{ _sso_master_operator }}"
+  become: true
+  delegate_to: "{{ _sso_current_master }}"
+  run_once: true
+  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_current_master, hostvars=hostvars) }}"
+  register: __sso_selftest
+  failed_when: false  # the report says how many servers have passed
+  when: not ansible_check_mode
 
 - name: Report
   holdfast.sso._report:
-    msg: "{{ lookup('ansible.builtin.template', 'rotation.txt.j2') }}"
+    msg: >-
+      {{ '_master.rotation_report.make_report' | holdfast.sso._decide(
+           environment=sso_environment | string, master=_sso_current_master, check_mode=ansible_check_mode, is_rotating=_sso_is_rotating,
+           left_behind=sso_rotate_without | holdfast.sso.as_list, before=__sso_before_rotation, switch=__sso_rotated,
+           backup=__sso_backup | default({}), fetched_backup=__sso_fetched | default({}), selftest=__sso_selftest) }}
   run_once: true

@@ -13,20 +13,39 @@ _sso_backup_on_host_for_restore: /run/holdfast-restore-{{ _sso_restore_id }}.age
 # The host removes such a file after this many seconds, even if the run was killed.
 _sso_secret_lifetime: 180
 
-# The switches of tasks/restore/on_host.yml.
+# Arguments of tasks/restore/on_host.yml.
 _sso_only_checks_backup: false
 _sso_is_restore_optional: false
 _sso_makes_snapshot_key: false
+_sso_undoes_prunes: false
+
+# A promotion. The candidate is the server that is to become the master.
+_sso_candidate: "{{ sso_new_master | default('', true) }}"
+_sso_candidate_operator: "{{ (hostvars[_sso_candidate] | default({})).sso_operator | default(sso_operator) }}"
+_sso_candidate_timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
+# The argument of tasks/promote/ask_and_refuse.yml: whether no promotion follows in this run.
+_sso_only_checks_promotion: false
+# What the plan and the refusal both depend on. PromotionPreflight in plugin_utils/_preflight/promotion.py describes it.
+_sso_promotion_request:
+  host: "{{ _sso_candidate }}"
+  info: "{{ __sso_candidate_info }}"
+  groups: "{{ groups }}"
+  topology: "{{ sso_topology }}"
+  database: "{{ sso_database_engine | default('postgresql') }}"
+  database_resource: "{{ sso_cluster_database_resource | string }}"
+  expected_epoch: "{{ sso_expected_epoch | int if sso_expected_epoch is defined and sso_expected_epoch is not none else none }}"
+  is_left_out: "{{ _sso_candidate not in ansible_play_hosts_all }}"
+_sso_present_plan: >-
+  {{ '_master.promotion_plan.plan_promotion' | holdfast.sso._decide(
+       request=_sso_promotion_request, hostvars=hostvars, check_mode=ansible_check_mode, only_checks=_sso_only_checks_promotion) }}
 
 # Short names for what the inventory says.
 _sso_is_cluster: "{{ sso_topology != 'standby_promotion' }}"
 _sso_initial_master: "{{ (groups['sso_master'] | default([]) or groups['sso_servers']) | first }}"
 _sso_backup_shares: "{{ sso_backup_shares | holdfast.sso.as_dict }}"
 _sso_backup_copies: "{{ sso_backup_copies | holdfast.sso.as_list }}"
-_sso_candidate: "{{ sso_new_master | default('', true) }}"
 # A delegated task uses the variables of the play's host, and not those of the host that it is delegated to.
 _sso_master_operator: "{{ hostvars[_sso_current_master].sso_operator | default(sso_operator) }}"
-_sso_candidate_operator: "{{ (hostvars[_sso_candidate] | default({})).sso_operator | default(sso_operator) }}"
 # Check mode has not written ssod.toml. So if the role server has run on the master, the inventory says whether snapshots would be on.
 _sso_snapshot_server: "{{ _sso_current_master }}"
 _sso_predicted_snapshots: >-
@@ -49,7 +68,6 @@ _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is de
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_answers: "{{ __sso_status.results | selectattr('server', 'defined') }}"
 _sso_status: "{{ (_sso_answers | selectattr('environment') | sort(attribute='environment.epoch', reverse=true) + _sso_answers) | first | default({}) }}"
-_sso_candidate_info: "{{ __sso_candidate_peers if __sso_candidate_peers.server is defined else __sso_candidate_look }}"
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"
 _sso_is_rotating: "{{ _sso_next_key_id != '' or (__sso_prepared | default({})) is changed }}"

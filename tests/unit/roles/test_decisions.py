@@ -46,11 +46,24 @@ def test_task_passes_the_arguments_that_its_function_takes(function: str, argume
     assert inspect.signature(find_function(function)).bind(**dict.fromkeys(arguments)).arguments.keys() == set(arguments)
 
 
-def test_every_private_variable_is_defined_and_used() -> None:
-    text = re.sub(r"(?m)^\s*#.*", "", "\n".join(TEXTS.values()))
+def find_private_variables(texts: t.Iterable[str]) -> tuple[set[str], set[str]]:
+    """The names that these files define, and those that they use."""
+    text = re.sub(r"(?m)^\s*#.*", "", "\n".join(texts))
     definition = re.compile(r"\b(__?sso_\w+)(?=: |:$)|(?:register|loop_var|index_var|key): (__?sso_\w+)", re.MULTILINE)
-    defined = {first or second for first, second in definition.findall(text)}
-    used = set(PRIVATE_NAME.findall(definition.sub("", text)))
+    return {first or second for first, second in definition.findall(text)}, set(PRIVATE_NAME.findall(definition.sub("", text)))
+
+
+def test_page_lists_the_variables_that_cross_the_border_of_a_role() -> None:
+    """A name is not shared if each role that has it both defines and uses it."""
+    owners = [*ROOT.glob("roles/*"), ROOT / "playbooks"]
+    found = [find_private_variables(text for path, text in TEXTS.items() if path.is_relative_to(owner)) for owner in owners]
+    defined, used = find_private_variables(TEXTS.values())
+    shared = {name for own, read in found for name in own ^ read} & defined & used
+    assert set(PRIVATE_NAME.findall((ROOT / "docs/internals/shared-variables.md").read_text(encoding="utf-8"))) == shared
+
+
+def test_every_private_variable_is_defined_and_used() -> None:
+    defined, used = find_private_variables(TEXTS.values())
     in_python = {name for path in (ROOT / "plugins").rglob("*.py") for name in PRIVATE_NAME.findall(path.read_text(encoding="utf-8"))}
     # The task that opens a copy of a snapshot chooses the name of this fact.
     assert used - defined == {"_sso_opened_copy"}
@@ -62,6 +75,8 @@ def test_every_private_variable_is_defined_and_used() -> None:
     [
         ("server/tasks/main.yml", "_server.plan.server_plan"),
         ("server/tasks/install/main.yml", "_server.plan.install_plan"),
+        ("master/tasks/promote.yml", "_master.promotion_plan.list_preparations"),
+        ("master/tasks/promote/ask_and_refuse.yml", "_master.promotion_plan.list_questions"),
         ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
         ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
     ],

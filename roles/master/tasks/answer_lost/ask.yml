@@ -1,14 +1,8 @@
 ---
-- name: Ask the standby for the state of all servers
-  ansible.builtin.import_tasks: promote/ask_candidate.yml
-
-- name: Choose a backup, in case the new master has no keyring
-  ansible.builtin.import_tasks: restore/choose_backup.yml
+- name: Ask the standby, and refuse a promotion that cannot work
+  ansible.builtin.import_tasks: promote/ask_and_refuse.yml
   vars:
-    _sso_wanted_key_id: "{{ _sso_promotion.key_id }}"
-
-- name: Refuse a promotion that cannot work
-  ansible.builtin.import_tasks: promote/preflight.yml
+    _sso_only_checks_promotion: true
 
 - name: Store the promotion, and notify people
   run_once: true

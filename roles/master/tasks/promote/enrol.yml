@@ -3,12 +3,14 @@
   become: true
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
+  module_defaults:
+    group/holdfast.sso.sso:
+      caller: "{{ _sso_candidate_operator }}"
   block:
     # This also makes the server ask the others for removals, and seal the keyring.
     - name: Test the activation again, with the master secret in place
       holdfast.sso.master_server:
         state: active
-        caller: "{{ _sso_candidate_operator }}"
       check_mode: true
       changed_when: false
       failed_when: false  # a later task reports this, and says what has changed already
@@ -16,7 +18,6 @@
 
     - name: Read the enrolment, now that the server can verify it
       holdfast.sso.server_info:
-        caller: "{{ _sso_candidate_operator }}"
       register: __sso_verified
 
     - name: Refuse a server that cannot be the master
@@ -30,4 +31,3 @@
         name: "{{ _sso_candidate }}"
         address: "{{ (__sso_verified.servers | selectattr('name', 'eq', _sso_candidate) | first).address }}"
         may_become_master: true
-        caller: "{{ _sso_candidate_operator }}"

@@ -40,12 +40,3 @@
 
     - name: Enrol the server as a standby
       ansible.builtin.import_tasks: promote/enrol.yml
-
-- name: Record the time of making a standby
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: "made {{ _sso_candidate }} a standby"
-    _sso_step_result: >-
-      {{ 'would be done, ' if ansible_check_mode else '' }}with the keyring from
-      {{ _sso_promotion.old_master if _sso_promotion.has_working_master
-         else _sso_chosen_backup.file | basename if _sso_promotion.needs_restore else 'its sealed copy' }}

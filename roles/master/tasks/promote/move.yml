@@ -3,7 +3,7 @@
 - name: Let the cluster promote the new master
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
-  when: not ansible_check_mode
+  when: not (ansible_check_mode or _sso_promotion.is_done)
   vars:
     # The preference expires by itself, in case this run is interrupted and cannot remove it.
     _sso_preference: "{{ lookup('ansible.builtin.template', 'preference.xml.j2') }}"
@@ -19,21 +19,21 @@
       holdfast.sso.server_info:
         caller: "{{ _sso_candidate_operator }}"
       become: true
-      register: __sso_moved
-      until: (__sso_moved.server | default({})).mastership | default('') == 'active'
+      register: __sso_after_move
+      until: (__sso_after_move.server | default({})).mastership | default('') == 'active'
       retries: 10
       delay: 1
   rescue:
     - name: Ask the cluster for the reason
       ansible.builtin.command:
         argv: [/usr/sbin/crm_mon, --one-shot, --inactive, --failcounts]
-      register: __sso_why_not
+      register: __sso_cluster_report
       changed_when: false
 
     - name: Refuse to report success
       holdfast.sso.refuse:
         heading: the cluster has not made {{ _sso_candidate }} the master within {{ sso_cluster_promotion_timeout | int }} s
-        reasons: "{{ ['the cluster reports:'] + __sso_why_not.stdout_lines + [__sso_move.msg | default('')] }}"
+        reasons: "{{ ['the cluster reports:'] + __sso_cluster_report.stdout_lines + [__sso_move.msg | default('')] }}"
   always:
     - name: Remove the preference
       holdfast.sso.cluster_configuration:
@@ -42,10 +42,11 @@
         wait: 0
       changed_when: false
 
-- name: Record the time of the move
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: "the cluster moved {{ _sso_promotion.resource }}"
-    _sso_step_result: >-
-      {{ 'would be done' if ansible_check_mode
-         else 'epoch ' ~ __sso_moved.server.epoch ~ (', the master with the database' if sso_topology == 'database_cluster' else '') }}
+- name: Remove the preference that an interrupted run has left
+  holdfast.sso.cluster_configuration:
+    xml: "{{ lookup('ansible.builtin.template', 'preference.xml.j2') }}"
+    state: absent
+    wait: 0
+  delegate_to: "{{ _sso_candidate }}"
+  run_once: true
+  when: _sso_promotion.is_done and 'moving' in __sso_cluster_member.member.obstacles | default([]) | map(attribute='kind')

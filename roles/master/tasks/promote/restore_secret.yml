@@ -1,4 +1,5 @@
 ---
+# This comes before the old master steps down. If the backup cannot be decrypted, the old master stays.
 - name: Restore the control node's backup
   ansible.builtin.import_tasks: restore/on_host.yml
   vars:
@@ -15,9 +16,3 @@
   run_once: true
   changed_when: false
   when: not _sso_is_cluster and not ansible_check_mode
-
-- name: Record the time of the restore
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: "restored {{ _sso_chosen_backup.file | basename }}"
-    _sso_step_result: "{{ 'would be done' if ansible_check_mode else __sso_restored.restored.current_key_id }}"

@@ -1,5 +1,5 @@
 ---
-# Opens _sso_chosen_backup on the host _sso_restore_to. promote/make_standby.yml sets the switches that vars/main.yml lists.
+# Opens _sso_chosen_backup on the host _sso_restore_to. vars/main.yml lists its other arguments, with their defaults.
 - name: Restore the master secret
   delegate_to: "{{ _sso_restore_to }}"
   run_once: true
@@ -37,7 +37,7 @@
     - name: Restore the master secret, after a check that the database needs this one
       holdfast.sso.master_secret_restore:
         <<: *backup
-        keep_prunes: "{{ _sso_promotion is defined }}"  # only restore_secret.yml undoes a prune on purpose
+        keep_prunes: "{{ not _sso_undoes_prunes }}"
       become: true
       register: __sso_restored
       failed_when: false  # as above

@@ -20,12 +20,6 @@
   run_once: true
   register: __sso_renewed
 
-- name: Record how many values were re-encrypted
-  ansible.builtin.import_tasks: record_step.yml
-  vars:
-    _sso_step: re-encrypted
-    _sso_step_result: "{{ __sso_renewed.rotation.renewed }} values, {{ __sso_renewed.rotation.left }} to go"
-
 - name: Refuse to leave values under a retired secret
   holdfast.sso.refuse:
     reasons: >-

@@ -1,6 +1,7 @@
 ---
 # Restarts this plain server as a standby, for promote_master.yml. The caller has proved that the server can get its keyring back.
 # This runs in an incident. So it keeps the installed version, needs no CA, and changes in ssod.toml only what a standby needs.
+# Its argument _sso_relies_on_master says that the keyring will come from the master. Its result _sso_places_problem is for the report.
 - name: Restart ssod as a standby
   become: true
   vars:

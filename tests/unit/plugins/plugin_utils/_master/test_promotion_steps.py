@@ -61,6 +61,37 @@ def test_failed_activation_says_who_the_master_is(found: dict[str, t.Any], last:
     assert last in steps.activation_errors(host="s1", plan={"epoch": 3, "old_master": "m1"}, activation={"msg": "disk full"}, info=found)[-1]
 
 
+@pytest.mark.parametrize(
+    ("plan", "step_down", "rollback", "servers"),
+    [
+        pytest.param({}, {}, None, ["s1"], id="the master is lost"),
+        pytest.param({}, {"unreachable": True}, None, ["s1"], id="it has not answered"),
+        pytest.param({}, {"master": {}}, None, [], id="it has stepped down"),
+        pytest.param({"is_cluster": True}, {}, None, [], id="a cluster has moved it"),
+        pytest.param({}, {}, {"lost": ["the removal of server s2"]}, [], id="the repair may remove a server"),
+    ],
+)
+def test_distribution_leaves_out_only_a_lost_master(plan: dict[str, bool], step_down: dict[str, t.Any], rollback: object, servers: list[str]) -> None:
+    found = {"servers": [{"name": "m1"}, {"name": "s1"}], "rollback": rollback}
+    plan = {"is_done": False, "is_cluster": False, "other_master": "m1", **plan}
+    assert steps.servers_to_wait_for(plan=plan, info=found, step_down=step_down) == servers
+
+
+@pytest.mark.parametrize(
+    ("plan", "effect", "is_unchanged"),
+    [
+        ({}, "and nothing was changed", True),
+        ({}, "but the database already names it as the master", False),
+        ({"steps_down": True}, "and nothing was changed", False),
+        ({"preparations": ["restore_secret"]}, "and nothing was changed", False),
+    ],
+)
+def test_refused_activation_claims_no_change_only_if_it_was_the_first_step(plan: dict[str, t.Any], effect: str, is_unchanged: bool) -> None:
+    plan = {"is_done": False, "is_cluster": False, "preparations": [], "steps_down": False, **plan}
+    activation = {"problem": "activation-refused", "msg": f"s1 cannot become the master, {effect}"}
+    assert ("nothing was changed" in steps.describe_failed_activation(host="s1", plan=plan, activation=activation)) is is_unchanged
+
+
 def test_run_fails_if_its_master_was_replaced_before_its_end() -> None:
     assert [bool(steps.overruled_errors(host="s1", info=info(master))) for master in ("s1", "m2", None)] == [False, True, True]
 
@@ -71,5 +102,5 @@ def test_run_fails_for_a_server_that_runs_and_cannot_reach_the_former_plain_serv
         "servers": [{"name": name, "epoch": epoch, "standing": "detached"} for name, epoch in epochs.items()],
         "everywhere": {"servers": [{"name": name, "answers": False} for name in epochs]},
     }
-    (error,) = steps.cut_off_errors(host="s1", plan={"is_listed": False, "becomes_standby": True, "old_master": "m1"}, info=found)
+    (error,) = steps.cut_off_errors(host="s1", plan={"was_plain": True, "old_master": "m1"}, info=found)
     assert error.startswith("s2: ")

@@ -1,0 +1,25 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""The table of steps in the reports of a promotion and of a rotation."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfo, server_states
+
+Step = tuple[str, str]  # what was done, and its result
+
+
+def format_steps(steps: t.Iterable[Step]) -> str:
+    return "\n".join(f"{name:34}  {result}" for name, result in [("step", "result"), *steps])
+
+
+def describe_selftest(selftest: ServerInfo, *, info: ServerInfo, check_mode: bool) -> Step:
+    """`selftest` is the result of server_info with that option. `info` is an earlier result, for an ssod that cannot ask the others."""
+    states = server_states(info, selftest)
+    return "encrypted and decrypted", "would be tried" if check_mode else f"on {len(states['proved'])} of {len(states['answering'])} servers"
