@@ -1,37 +1,50 @@
-"""Measures site.yml with the default settings of Ansible, side by side with an earlier commit. Its test hosts need root."""
+"""Measures the playbooks with the default settings of Ansible, side by side with the previous release. Its test hosts need root."""
 
 from __future__ import annotations
 
 import argparse
 import json
+import os
 import subprocess
 import sys
 import tempfile
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from figures import Figure, Limit, compared_figure, finish, log
+from msgspec.structs import replace
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "molecule" / "shared"))
 
 from support import releases
 from support.environment import Environment, Run
 from support.hosts import PROJECT, TESTHOSTS, HostError
+from support.probes import Probes, running_probes
+from support.waiting import wait_for
 
-EARLIER_COMMIT = "db66aa6"
 # The hosts of two shipped inventories, each with its groups.
 LAYOUTS = {
     "embedded": {"sso1": ["sso_servers"]},
-    "standby": {
-        "m1": ["sso_servers", "sso_master", "sso_database"],
-        "m2": ["sso_servers", "sso_standbys"],
-        "s1": ["sso_servers"],
-    },
+    "standby": {"m1": ["sso_master"], "m2": ["sso_standbys"], "db1": ["sso_database"], "web1": ["not_yet_a_client"]},
 }
 CLIENTS = [f"web{number}" for number in range(1, 13)]
 # How often a play repeats the task that it measures.
 TASKS = 3
+# The figures that `measure` compares. A limit for seconds is one for the ratio to the previous release.
+TARGETS = {
+    ("a standby's promotion", "tasks"): Limit(below=21),
+    ("a standby's promotion", "lines"): Limit(below=81),
+    ("a standby's promotion, until the first encryption", "s"): Limit(below=0.75),
+    ("a standby's promotion", "s"): Limit(below=0.65),
+    ("`status.yml` with the master off", "s"): Limit(below=0.7),
+    ("an unchanged `site.yml`", "tasks"): Limit(below=46),
+    ("an unchanged `site.yml`", "s"): Limit(below=0.8),
+    ("a first `site.yml`", "s"): Limit(below=0.8),
+    ("a client's disk", "MB"): Limit(below=61),
+}
+Samples = dict[tuple[str, str], list[float]]
 
 
 @contextmanager
@@ -51,33 +64,91 @@ def environment(
         groups = release.collection / "inventories" / layout / "groups.yml"
         found = Environment(name, groups, PROJECT / "tests/hosts/inventory/hosts.yml", config=empty_config)
         found.collections = release.collections
+        # Each environment begins with empty caches. Ansible has bytecode, as after `pip install`.
+        variables = {"all": {"vars": {"sso_wheelhouse": str(root / name / "wheelhouse")}}}
+        (own := found.state / "wheelhouse.json").write_text(json.dumps(variables))
+        found.inventories.append(own)
+        found.environ |= {
+            "PIP_CACHE_DIR": str(root / name / "pip"),
+            "PYTHONDONTWRITEBYTECODE": "",
+            "PYTHONPYCACHEPREFIX": str(root / "bytecode"),
+            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(found.state / "cp"),
+        }
         yield found
     finally:
         subprocess.run([str(TESTHOSTS), "down", name], check=True, stdout=subprocess.DEVNULL)
 
 
-def count_tasks(run: Run) -> list[float]:
-    return [run.output.count("\nTASK [")]
+def run_anew(found: Environment, playbook: str, *arguments: str) -> Run:
+    """Run a playbook without open ssh connections, like a command that somebody types after a pause."""
+    for socket in found.state.glob("cp/*"):
+        subprocess.run(["ssh", "-F", os.devnull, "-S", str(socket), "-O", "exit", "unused"], capture_output=True, check=False)
+    return found.run_playbook(playbook, *arguments)
 
 
-def measure(layout: str, earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
-    log(f"inventories/{layout}")
+def record(samples: Samples, name: str, run: Run) -> None:
+    samples[name, "s"].append(run.seconds)
+    samples[name, "tasks"].append(run.output.count("\nTASK ["))
+    samples[name, "lines"].append(run.output.count("\n"))
+
+
+def promote_after_power_cut(found: Environment, probes: Probes, samples: Samples) -> None:
+    """m1 loses its power, and m2 replaces it. Afterwards, m1 is the master again."""
+    recording = probes.record()
+    found.power("off", "m1")
+    wait_for(lambda: found.status("m2")["environment"]["master_confirmed_seconds"] > 10, "the master's lease has ended")
+    record(samples, "`status.yml` with the master off", run_anew(found, "status"))
+    run = run_anew(found, "promote_master", "-e", "sso_new_master=m2")
+    record(samples, "a standby's promotion", run)
+    encrypted = recording.read().latest_first_answer("encrypt", True, run.started, ["m2"])
+    samples["a standby's promotion, until the first encryption", "s"].append(encrypted - run.started)
+    found.power("on", "m1")
+    found.wait_until_healthy()
+    found.run_playbook("promote_master", "-e", "sso_new_master=m1")
+
+
+def measure_client_disk(found: Environment) -> float:
+    (inventory := found.state / "client.json").write_text(json.dumps({"sso_clients": {"hosts": {"web1": None}}}))
+    found.inventories.append(inventory)
+    found.run_playbook("site", "--limit", "web1")
+    return int(found.ssh("web1", "du -sm /opt/ssod").split()[0])
+
+
+def measure(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
+    """Both releases take turns, so that a change of the machine's load affects both."""
+    ours: Samples = defaultdict(list)
+    theirs: Samples = defaultdict(list)
     with ExitStack() as stack:
         both = [
-            stack.enter_context(environment(f"benchmark-{name}", layout, release, root))
-            for name, release in (("ours", releases.current()), ("earlier", earlier))
+            (stack.enter_context(environment(f"benchmark-{name}", "standby", release, root)), samples)
+            for name, release, samples in (("ours", releases.current(), ours), ("earlier", earlier, theirs))
         ]
-        first, earlier_first = (each.run_playbook("site") for each in both)
-        pairs = [[each.run_playbook("site") for each in both] for _ in range(rounds)]
-    if any(run.changed for pair in pairs for run in pair):
-        raise HostError("a repeated run has changed something")
-    (second, earlier_second), name = pairs[0], f"`inventories/{layout}`"
-    ours, theirs = ([run.seconds for run in runs] for runs in zip(*pairs, strict=True))
-    return [
-        compared_figure(f"{name}, first run", "tasks", count_tasks(first), EARLIER_COMMIT, count_tasks(earlier_first)),
-        compared_figure(f"{name}, second run", "tasks", count_tasks(second), EARLIER_COMMIT, count_tasks(earlier_second)),
-        compared_figure("", "s", ours, EARLIER_COMMIT, theirs, Limit(below=0.5)),
-    ]
+        log("site.yml")
+        for found, samples in both:
+            found.run_playbook("site", "--check")  # writes the bytecode
+            subprocess.run(["rm", "-r", str(root / found.name)], check=True)
+            record(samples, "a first `site.yml`", run_anew(found, "site"))
+        for found, samples in both * rounds:
+            run = run_anew(found, "site")
+            if run.changed:
+                raise HostError(f"a repeated run has changed something: {run.changes}")
+            record(samples, "an unchanged `site.yml`", run)
+        log("status.yml and promote_master.yml")
+        for found, samples in both * rounds:
+            found.install_tools()
+            with running_probes(found, ["m2"], period=0.05) as probes:
+                promote_after_power_cut(found, probes, samples)
+        log("a client")
+        for found, samples in both:
+            samples["a client's disk", "MB"].append(measure_client_disk(found))
+    return [compare(name, unit, ours[name, unit], theirs[name, unit], target) for (name, unit), target in TARGETS.items()]
+
+
+def compare(name: str, unit: str, ours: list[float], theirs: list[float], target: Limit) -> Figure:
+    if unit == "s":
+        return compared_figure(name, unit, ours, releases.PREVIOUS, theirs, target)
+    figure = compared_figure(name, unit, ours, releases.PREVIOUS, theirs)
+    return replace(figure, target=target, met=target.met(figure.ours.median))
 
 
 def write_play(path: Path, tasks: list[dict[str, object]]) -> Path:
@@ -125,19 +196,15 @@ def measure_clients(earlier: releases.Release, root: Path, rounds: int) -> list[
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="only one host, and three rounds")
+    parser.add_argument("--quick", action="store_true", help="one round, and not five")
     parser.add_argument("--clients", action="store_true", help="measure clients and deliveries instead")
     parser.add_argument("--report", type=Path, default=PROJECT / "reports" / "benchmark-playbooks.json")
     options = parser.parse_args()
-    layouts, rounds = (["embedded"], 3) if options.quick else (list(LAYOUTS), 5)
     try:
         with tempfile.TemporaryDirectory() as directory:
             root = Path(directory)
-            earlier = releases.from_git(releases.PREVIOUS if options.clients else EARLIER_COMMIT, root)
-            if options.clients:
-                figures = measure_clients(earlier, root, rounds)
-            else:
-                figures = [figure for layout in layouts for figure in measure(layout, earlier, root, rounds)]
+            earlier = releases.from_git(releases.PREVIOUS, root)
+            figures = (measure_clients if options.clients else measure)(earlier, root, 1 if options.quick else 5)
     except (HostError, subprocess.CalledProcessError) as error:
         log(str(error))
         return 2

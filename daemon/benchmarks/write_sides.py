@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import csv
 import json
 import os
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +26,8 @@ from servers import OWN_GROUP, Fleet, UnixConnection, free_port, wait_for
 
 FIELDS = [f"field{number}" for number in range(10)]
 COMMANDS = 8
+# A bulk load has this many accounts, each with these secrets.
+LOADED_ACCOUNTS, LOADED_FIELDS = 2000, ("password", "pin")
 # A side goes on working after its answers, which must not slow the next one (seconds).
 SETTLE_SECONDS = 0.5
 CACHE = Path(__file__).parents[2] / ".cache" / "benchmarks"
@@ -31,7 +35,10 @@ CACHE = Path(__file__).parents[2] / ".cache" / "benchmarks"
 
 @dataclass(frozen=True)
 class Side:
-    """Servers, and how to ask them. The first one writes. `path` ends before the name of a secret. `commands` read `0-0`."""
+    """Servers, and how to ask them. The first one writes. `path` ends before the name of a secret. `commands` read `0-0`.
+
+    `load_command` loads a file of accounts. It is empty if the side has no bulk load.
+    """
 
     sockets: Sequence[str]
     headers: dict[str, str]
@@ -41,11 +48,27 @@ class Side:
     read_query: str
     commands: dict[str, list[str]]
     variables: dict[str, str]
+    load_command: Sequence[str] = ()
 
-    def write(self, names: Sequence[str], connections: int) -> float:
-        bodies = (json.dumps({self.values_member: {field: os.urandom(32).hex() for field in FIELDS}}) for _ in names)
+    def write(self, names: Sequence[str], connections: int, fields: Sequence[str] = FIELDS) -> float:
+        bodies = (json.dumps({self.values_member: {field: os.urandom(32).hex() for field in fields}}) for _ in names)
         requests = [(self.write_method, self.path + name, body) for name, body in zip(names, bodies, strict=True)]
         return self._rate(self.sockets[0], requests, connections)
+
+    def load(self, prefix: str) -> float:
+        """Store new accounts in the quickest way that this side offers: from a file, or else with 8 writers."""
+        names = [f"{prefix}-account{number}" for number in range(LOADED_ACCOUNTS)]
+        if not self.load_command:
+            return self.write(names, 8, LOADED_FIELDS)
+        with tempfile.NamedTemporaryFile("w", suffix=".csv") as file:
+            rows = ([f"user:u{name}", name, *(os.urandom(32).hex() for _ in LOADED_FIELDS)] for name in names)
+            csv.writer(file).writerows([["principal", "external_id", *LOADED_FIELDS], *rows])
+            file.flush()
+            started = time.perf_counter()
+            subprocess.run([*self.load_command, file.name], env=os.environ | self.variables, check=True, capture_output=True)
+            seconds = time.perf_counter() - started
+        time.sleep(SETTLE_SECONDS)
+        return len(names) / seconds
 
     def read(self, names: Sequence[str], server: int = 0) -> float:
         return self._rate(self.sockets[server], [("GET", self.path + name + self.read_query, None) for name in names], 1)
@@ -100,6 +123,8 @@ def start_holdfast(stack: contextlib.ExitStack, root: Path, postgres: Postgres, 
     fleet.make_ready()
     fields = [{"name": name, "masked": True} for name in FIELDS]
     fleet.servers[0].ok("PUT", "/v1/applications/store", {"enabled": True, "users": [OWN_GROUP], "fields": fields})
+    accounts = {"type": "individual", "enabled": True, "fields": [{"name": name, "masked": True} for name in LOADED_FIELDS]}
+    fleet.servers[0].ok("PUT", "/v1/applications/accounts", accounts)
     ssoctl = str(Path(sys.executable).with_name("ssoctl"))
     return Side(
         sockets=[each.socket for each in fleet.servers],
@@ -113,6 +138,7 @@ def start_holdfast(stack: contextlib.ExitStack, root: Path, postgres: Postgres, 
             "exec": [ssoctl, "exec", "store", "0-0", "--", "true"],
         },
         variables={"SSOD_SOCKET": fleet.servers[0].socket},
+        load_command=[ssoctl, "mapping", "load", "accounts"],
     )
 
 

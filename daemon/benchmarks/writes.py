@@ -33,9 +33,10 @@ DURABLE_ROWS: Rows = {
     "replace, 8 writers": (1.0, lambda side, names: side.write(names, 8)),
     "first read, on the server that wrote": (1.5, Side.read),
     "first read, on another server": (None, lambda side, names: side.read(names, 1)),
+    "bulk load": (1.0, lambda side, names: side.load(names[0])),
 }
 MEMORY_ROWS: Rows = {
-    **{f"in memory: {title}": (None, rate_of) for title, (_, rate_of) in list(DURABLE_ROWS.items())[:-1]},
+    **{f"in memory: {title}": (None, rate_of) for title, (_, rate_of) in list(DURABLE_ROWS.items())[:4]},
     "`ssoctl config get`": (1.0, lambda side, _: side.run("get")),
     "`ssoctl exec`": (1.0, lambda side, _: side.run("exec")),
 }
