@@ -8,7 +8,7 @@ breaking_changes:
     break. Write ``'CORP\tom'``. For several lines, write ``|`` after the colon.
 minor_changes:
   - >-
-    promote_master.yml - has half the tasks, and waits only once for a lost master. So does ``status.yml``.
+    promote_master.yml - takes half the time, prints half the lines, and waits only once for a lost master. So does ``status.yml``.
   - >-
     promote_master.yml, rotate_secret.yml - the table of steps has no column of seconds any more. A promotion still reports its whole duration.
   - server role - the control node builds ``ssod`` with flit_core, in a fraction of the time that setuptools took.

@@ -123,7 +123,8 @@ def start_holdfast(stack: contextlib.ExitStack, root: Path, postgres: Postgres, 
     fleet.make_ready()
     fields = [{"name": name, "masked": True} for name in FIELDS]
     fleet.servers[0].ok("PUT", "/v1/applications/store", {"enabled": True, "users": [OWN_GROUP], "fields": fields})
-    accounts = {"type": "individual", "enabled": True, "fields": [{"name": name, "masked": True} for name in LOADED_FIELDS]}
+    loaded_fields = [{"name": name, "masked": True} for name in LOADED_FIELDS]
+    accounts = {"type": "individual", "enabled": True, "users": [OWN_GROUP], "fields": loaded_fields}
     fleet.servers[0].ok("PUT", "/v1/applications/accounts", accounts)
     ssoctl = str(Path(sys.executable).with_name("ssoctl"))
     return Side(

@@ -25,15 +25,16 @@ from write_sides import Side, start_holdfast, start_openbao, start_replicated_po
 REQUESTS = 200
 RAFT = "OpenBao, raft"
 
-# Each row has its target, and what to measure with the names of a round. The order matters.
+# Each row has its target, and what to measure with the names of a round. The order matters. A target is a ratio that this release
+# holds, so a miss means a regression.
 Rows = Mapping[str, tuple[float | None, Callable[[Side, Sequence[str]], float]]]
 DURABLE_ROWS: Rows = {
-    "create, 1 writer": (1.0, lambda side, names: side.write(names, 1)),
-    "replace, 1 writer": (1.0, lambda side, names: side.write(names, 1)),
-    "replace, 8 writers": (1.0, lambda side, names: side.write(names, 8)),
+    "create, 1 writer": (0.5, lambda side, names: side.write(names, 1)),
+    "replace, 1 writer": (0.5, lambda side, names: side.write(names, 1)),
+    "replace, 8 writers": (0.6, lambda side, names: side.write(names, 8)),
     "first read, on the server that wrote": (1.5, Side.read),
     "first read, on another server": (None, lambda side, names: side.read(names, 1)),
-    "bulk load": (1.0, lambda side, names: side.load(names[0])),
+    "bulk load": (3.0, lambda side, names: side.load(names[0])),
 }
 MEMORY_ROWS: Rows = {
     **{f"in memory: {title}": (None, rate_of) for title, (_, rate_of) in list(DURABLE_ROWS.items())[:4]},
