@@ -60,11 +60,13 @@ def command_blocks(page: str) -> list[Block]:
 
 
 def missing_output(page: str, output: str) -> list[str]:
-    """The lines under "What it prints" that were not printed. In such a line, `...` matches any text, and blanks match any number of
-    blanks.
-    """
-    expected = [line for block in blocks(page) if block.heading == "What it prints" for line in block.text.splitlines() if line.strip()]
-    return [line for line in expected if not re.search(_pattern(line), output)]
+    """The lines under "What it prints" that were not printed."""
+    return missing_lines("".join(block.text for block in blocks(page) if block.heading == "What it prints"), output)
+
+
+def missing_lines(shown: str, output: str) -> list[str]:
+    """The lines of `shown` that `output` lacks. In such a line, `...` matches any text, and blanks match any number of blanks."""
+    return [line for line in shown.splitlines() if line.strip() and not re.search(_pattern(line), output)]
 
 
 def _pattern(line: str) -> str:
