@@ -46,7 +46,7 @@ def die_with_parent(number: int = signal.SIGKILL) -> None:
 
 
 class Servers:
-    """They share one SQLite database. On several hosts, they would share PostgreSQL."""
+    """The demo's three ssod processes. They share one SQLite database. On several hosts, they would share PostgreSQL."""
 
     def __init__(self, root: Path) -> None:
         self._root = root
@@ -72,7 +72,7 @@ class Servers:
             self._processes.pop(name).wait()
 
     def state(self, name: str) -> str:
-        """Empty while it starts."""
+        """Return the state that this server reports, such as `attached`, or "" while it starts."""
         if self._processes[name].poll() is not None:
             raise DemoFailed(f"{name} has ended: {(self._root / name / 'log').read_text()}")
         with contextlib.suppress(SsodUnreachable):

@@ -35,9 +35,10 @@ CACHE = Path(__file__).parents[2] / ".cache" / "benchmarks"
 
 @dataclass(frozen=True)
 class Side:
-    """Servers, and how to ask them. The first one writes. `path` ends before the name of a secret. `commands` read `0-0`.
+    """One installation under test: its servers, and how to send them requests.
 
-    `load_command` loads a file of accounts. It is empty if the side has no bulk load.
+    The first server takes the writes. `path` ends before the name of a secret. `commands` read the secret `0-0`. `load_command`
+    loads a file of accounts. It is empty if the side has no bulk load.
     """
 
     sockets: Sequence[str]
@@ -74,7 +75,10 @@ class Side:
         return self._rate(self.sockets[server], [("GET", self.path + name + self.read_query, None) for name in names], 1)
 
     def run(self, command: str) -> float:
-        """As on a host, whose installation has compiled the modules."""
+        """Return how many times a second this command runs.
+
+        A first run compiles the modules, as the installation does on a host.
+        """
         variables = {name: each for name, each in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"} | self.variables
         subprocess.run(self.commands[command], env=variables, check=True, capture_output=True)
         started = time.perf_counter()
@@ -100,7 +104,7 @@ class Side:
 
 
 def start_replicated_postgres(stack: contextlib.ExitStack, root: Path) -> Postgres:
-    """A primary with a synchronous replica, both on the disk of `root`."""
+    """Start a primary with a synchronous replica, both on the disk of `root`, and return the primary."""
     primary = Postgres(durable_in=root)
     stack.callback(primary.remove)
     primary.start()
@@ -151,7 +155,7 @@ def _works(call: Callable[[], object]) -> bool:
 
 
 def _start_node(stack: contextlib.ExitStack, directory: Path, storage: str) -> tuple[OpenBao, str]:
-    """Returns the sealed node, and its address. It may use all CPUs, because PostgreSQL may too."""
+    """Start one OpenBao node, and return it, still sealed, with its address. It may use all CPUs, because PostgreSQL may too."""
     directory.mkdir(parents=True)
     address, cluster = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
     settings = {
@@ -173,7 +177,10 @@ def _start_node(stack: contextlib.ExitStack, directory: Path, storage: str) -> t
 
 
 def start_openbao(stack: contextlib.ExitStack, root: Path, count: int, postgres: Postgres | None = None) -> Side:
-    """On raft, or else on `postgres`. Its token has only the rights of a policy."""
+    """Start `count` OpenBao nodes that store their data in `postgres`, or else in raft.
+
+    The token has only the rights of a policy.
+    """
     storage: dict[str, object] = {"raft": {"path": "DIRECTORY", "node_id": "NODE"}}
     if postgres is not None:
         postgres.execute("CREATE DATABASE bao")

@@ -13,7 +13,7 @@ from ansible_collections.holdfast.sso.plugins.action import server_info
 
 
 class ActionModule(server_info.ActionModule):
-    """Has the same options and results as the module."""
+    """Runs the module, and turns the host's time in `clock` into its offset from the control node, in seconds."""
 
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result = super().run(tmp, task_vars)

@@ -44,7 +44,7 @@ rm "$file"
 
 
 def parse_servers(config: str) -> dict[str, str]:
-    """The address of each server."""
+    """Return the address of each server in the text of a client.toml, by its name. A damaged text has none."""
     try:
         return {each["name"]: each["address"] for each in tomllib.loads(config).get("servers", ())}
     except (tomllib.TOMLDecodeError, KeyError):
@@ -67,7 +67,10 @@ class ActionModule(DeliveryAction):
         return refusal(errors, REFUSED) if errors else self.deliver_mock_values(deliveries, (), task_vars) or {"changed": False}
 
     def _make_config(self, host: Host, task_vars: dict[str, t.Any]) -> str:
-        """The inventory may be partial. So the host forgets a server only if the other servers say that it is no longer enrolled."""
+        """Return the new content of the host's client.toml, with the servers of the inventory.
+
+        The inventory may be partial. So the host forgets a server only if the other servers say that it is no longer enrolled.
+        """
         servers = list_inventory_servers(task_vars)
         config, known = render_config(host, servers), parse_servers(host.read(CONFIG_FILE))
         if not (unlisted := [name for name in known if name not in {each["name"] for each in servers}]) or not servers:

@@ -31,7 +31,7 @@ NO_CLIENT = "this host is no client yet: put it into the group sso_clients, and 
 
 
 def split_options(options: t.Mapping[str, t.Any]) -> tuple[list[object], bool]:
-    """The entries, and whether they must be absent. Raises DeliveryError."""
+    """Return the entries that the task's options describe, and whether they must be absent. Raises DeliveryError."""
     single = {key: value for key, value in options.items() if key not in ("state", "deliveries") and value is not None}
     state, listed = options.get("state") or "present", options.get("deliveries")
     if state not in ("present", "absent"):
@@ -70,7 +70,10 @@ class ActionModule(DeliveryAction):
         metrics_directory = self._templar.template(variables.get("sso_client_metrics_directory"))
 
         def make_request(host: Host) -> Request:
-            """Only the role client changes the servers and the metrics of a service that runs. This run may have a partial inventory."""
+            """Build the request for the host as it is now.
+
+            Only the role client changes the servers and the metrics of a service that runs. This run may have a partial inventory.
+            """
             if host.read(PLAN_FILE):
                 return Request(deliveries, texts, host.read(CONFIG_FILE) or config, absent=absent)
             return Request(deliveries, texts, config, metrics_directory=metrics_directory)
@@ -78,7 +81,7 @@ class ActionModule(DeliveryAction):
         return self.deliver(make_request, host, variables)
 
     def _list_template_directories(self) -> list[str]:
-        """Those of ansible.builtin.template."""
+        """Return the directories in which ansible.builtin.template would look for a template."""
         bases = [os.path.dirname(each) if os.path.basename(each) == "tasks" else each for each in self._task.get_search_path()]
         bases += [*self._task.get_search_path(), self._loader.get_basedir()]
         return [os.path.join(base, directory) for base in dict.fromkeys(bases) for directory in ("templates", "")]

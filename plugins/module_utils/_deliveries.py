@@ -71,7 +71,7 @@ def parse_status(output: str) -> dict[str, t.Any] | None:
 
 
 def delivery_errors(output: str, names: t.Collection[str]) -> list[str]:
-    """Only of the deliveries with these names. Those of another team must not fail a task."""
+    """Return the errors in the status `output`, but only for the deliveries in `names`. Those of another team must not fail a task."""
     status = parse_status(output)
     if status is None:
         return [" ".join(output.split()) or "ssoctl deliver status has failed"]
@@ -99,6 +99,9 @@ def list_removed(earlier_document: str, document: str) -> set[str]:
 
 
 def needs_restart(output: str, revision: str, names: t.Collection[str]) -> bool:
-    """A restart also makes the service compare every file at once."""
+    """Whether the service needs a restart: it has no status, runs another revision, or one of these deliveries has failed.
+
+    A restart also makes the service compare every file at once.
+    """
     status = parse_status(output)
     return status is None or status["revision"] != revision or bool(delivery_errors(output, names))

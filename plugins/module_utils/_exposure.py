@@ -40,7 +40,10 @@ class Seen(t.NamedTuple):
 
 
 class Version(t.NamedTuple):
-    """`values` is None if the history has lost them. A version that has come back was written at two times."""
+    """One version of a configuration, with the earliest and the latest time at which it was written.
+
+    `values` is None if the history has lost them. The two times differ for a version that has come back.
+    """
 
     earliest: float
     latest: float
@@ -78,7 +81,7 @@ def parse_time(text: str) -> float:
 
 
 def read_versions(api: SsodClient, application: str, name: str) -> list[Version]:
-    """The newest comes first. Raises SsodRefusal."""
+    """Return all versions of a configuration, the newest first. Raises SsodRefusal."""
     path, versions = ("applications", application, "config", name), []
     for each in (api.find(*path, "history") or {"versions": ()})["versions"]:
         suffix = () if each["state"] == "current" else ("versions", str(each["version"]))
@@ -89,14 +92,20 @@ def read_versions(api: SsodClient, application: str, name: str) -> list[Version]
 
 
 def may_have_new_masks(api: SsodClient, application: str) -> bool:
-    """A field that is masked now may have been open at the time of a read. Raises SsodRefusal."""
+    """Whether the application's fields may have changed since its creation.
+
+    A field that is masked now may have been open at the time of a read. Raises SsodRefusal.
+    """
     page = api.get("changes", application=application, limit="1000")
     own = [each for each in page["changes"] if each["kind"] == "application" and each["name"] == application]
     return not any(each["action"] == "create" for each in own) or any(each["action"] != "create" and "fields" in each["fields"] for each in own)
 
 
 def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[str, Seen]) -> str:
-    """`seen` is by the name of the configuration. A pending value counts together with its configuration, because it can become current."""
+    """Return the report's verdict on one configuration: whether the values that the principal has seen are still current.
+
+    `seen` is by the name of the configuration. A pending value counts together with its configuration, because it can become current.
+    """
     names = (name, name + PENDING_SUFFIX)
     own, pending = (seen.get(each, Seen()) for each in names)
     try:
@@ -120,7 +129,7 @@ def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[s
 
 
 def find_seen_values(versions: t.Sequence[Version], seen: Seen) -> set[str] | None:
-    """None if the newest version that the principal can have seen is gone."""
+    """Return every value that the principal can have seen, or None if the newest version that it can have seen is gone."""
     values, open_times = set(), {each for each in seen if each}
     for version in versions:
         if version.values is None:

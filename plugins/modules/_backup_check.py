@@ -66,7 +66,10 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 
 
 def find_gaps(comparison: t.Mapping[str, t.Any], secret: t.Mapping[str, t.Any], ledger: bytes) -> list[str]:
-    """After a rollback, the server knows of secrets that the database lacks. The next secret of a rotation has encrypted nothing yet."""
+    """Return the reasons why the backup could not give this server its whole keyring.
+
+    After a rollback, the server knows of secrets that the database lacks. The next secret of a rotation has encrypted nothing yet.
+    """
     unused = {key["key_id"] for key in secret["keys"] if key["state"] == "next"}
     needed = {*(set(secret["held_key_ids"]) - unused), *find_successors(ledger, secret["current_key_id"])}
     missing = sorted(needed - {*comparison["key_ids"], *(secret.get("pruned_key_ids") or ())})

@@ -94,14 +94,14 @@ class Host:
         self._change("systemctl", *arguments)
 
     def _change(self, *command: str) -> None:
-        """Raises OSError."""
+        """Run a command that changes the host. Raises OSError if it fails."""
         code, _output, errors = self._run(*command)
         if code != 0:
             raise OSError(f"`{' '.join(command)}` has failed: {' '.join(errors.split())}")
         self.is_changed = True
 
     def lock(self) -> None:
-        """Until the module ends."""
+        """Wait for the lock on this host's deliveries, and hold it until the module ends."""
         descriptor = os.open(LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o600)
         for _attempt in poll(LOCK_SECONDS, 0.1):  # flock has no time limit of its own
             with contextlib.suppress(BlockingIOError):
@@ -141,7 +141,7 @@ class Host:
         return output or errors
 
     def run_service(self, plan: t.Mapping[str, t.Any], names: t.Sequence[str]) -> str:
-        """Returns the status."""
+        """Install the plan, restart the service if that is needed, wait for the files, and return the status."""
         for directory in plan["directories"]:
             self.make_directory(directory)
         self.write(deliveries.PLAN_FILE, plan["document"])  # first, because a unit cannot start without a credential that it must load
@@ -154,13 +154,13 @@ class Host:
         return self.read_status(DELIVERY_SECONDS if names else 5)
 
     def use_servers(self, config: str) -> None:
-        """The service gets them at once, even if the rest of the request is refused."""
+        """Write client.toml with its list of servers. A running service gets the list at once, even if the rest of the request is refused."""
         self.make_directory(os.path.dirname(deliveries.CONFIG_FILE))
         if self.write(deliveries.CONFIG_FILE, config):
             self._run("systemctl", "try-restart", deliveries.SERVICE)
 
     def wait_for_units(self, status: str, names: t.Collection[str]) -> str:
-        """Returns the status."""
+        """Wait up to UNIT_SECONDS until none of these deliveries is pending, and return the last status."""
         if deliveries.list_pending(status, names):
             for _attempt in poll(UNIT_SECONDS, 2):  # the service announces no change, and each poll starts ssoctl
                 if not deliveries.list_pending(status := self.read_status(DELIVERY_SECONDS), names):
@@ -168,7 +168,10 @@ class Host:
         return status
 
     def prune(self, kept: t.Collection[str]) -> None:
-        """systemd must forget a credential before its file goes. Otherwise, the unit could not start."""
+        """Remove the drop-ins and credentials that are not in `kept`.
+
+        systemd must forget a credential before its file goes. Otherwise, the unit could not start.
+        """
         dropins, credentials = ([path for path in glob.glob(each) if path not in kept] for each in (deliveries.DROPINS, deliveries.CREDENTIALS))
         if dropins or credentials:
             self.remove(*dropins)
@@ -179,12 +182,18 @@ class Host:
                 os.rmdir(os.path.dirname(path))
 
     def start_units(self, units: t.Collection[str]) -> None:
-        """The task has failed already, so a unit that does not start changes nothing about its result."""
+        """Try to start these units, and ignore errors.
+
+        The task has failed already, so a unit that does not start changes nothing about its result.
+        """
         self._run("systemctl", "reset-failed", "--", *units)
         self._run("timeout", str(UNIT_SECONDS), "systemctl", "start", "--", *units)
 
     def remove_service(self) -> None:
-        """The list of deliveries goes last, because it tells the next run that something is left."""
+        """Stop the delivery service, and remove its own files and the credentials.
+
+        The list of deliveries goes last, because it tells the next run that something is left.
+        """
         if not (document := read_text(deliveries.PLAN_FILE)):
             return
         if os.path.exists(deliveries.UNIT_FILE):
@@ -196,7 +205,7 @@ class Host:
 
 
 def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str], list[str]]:
-    """Return the status, why the earlier deliveries must come back, and the units that have failed because of the new ones."""
+    """Install the plan. Return the status, why the earlier deliveries must come back, and the units that have failed because of the new ones."""
     if not request.changed:
         return host.run_service(request.plan, request.names), [], []
     try:

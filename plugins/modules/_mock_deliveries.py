@@ -73,7 +73,10 @@ def read_file(path: str) -> File | None:
 
 
 def wanted_file(entry: t.Mapping[str, t.Any], is_checking: bool) -> File:
-    """Raises OSError. In check mode, an earlier task may not have made the user yet."""
+    """Return the content, owner, group and mode that the entry's file must have. Raises OSError.
+
+    In check mode, a missing user is no error, because an earlier task may not have made the user yet.
+    """
     owner, group = entry["owner"], entry["group"]
     try:
         user = pwd.getpwuid(int(owner)) if owner.isdecimal() else pwd.getpwnam(owner)
@@ -86,7 +89,7 @@ def wanted_file(entry: t.Mapping[str, t.Any], is_checking: bool) -> File:
 
 
 def run(module: AnsibleModule, command: t.Sequence[str]) -> None:
-    """Raises OSError."""
+    """Run a command. Raises OSError if it fails."""
     code, _output, errors = module.run_command(list(command), expand_user_and_vars=False, handle_exceptions=False)
     if code != 0:
         raise OSError(f"`{' '.join(command)}` has ended with {code}: {' '.join(errors.split())}")
@@ -107,7 +110,7 @@ def write_file(module: AnsibleModule, entry: t.Mapping[str, t.Any], file: File) 
 
 
 def apply_changes(module: AnsibleModule, changes: t.Sequence[tuple[t.Mapping[str, t.Any], File]], absent: t.Sequence[str]) -> None:
-    """After a failure, the old files come back, so that the next run fails too."""
+    """Write and remove the files, and reload or restart their units. After a failure, the old files come back, so that the next run fails too."""
     before = [(entry, read_file(entry["dest"])) for entry, _file in changes]
     try:
         for entry, file in changes:
@@ -137,7 +140,7 @@ def activate(module: AnsibleModule, entries: t.Sequence[t.Mapping[str, t.Any]], 
 
 
 def refuse_missing_units(module: AnsibleModule, entries: t.Iterable[t.Mapping[str, t.Any]]) -> None:
-    """As a real delivery does. Raises OSError."""
+    """Raise OSError if an entry names a unit that the host lacks, as a real delivery does."""
     units = {unit for entry in entries for unit in (entry["unit"], (entry["action"] or {}).get("unit")) if unit and "@." not in unit}
     for unit in sorted(units):
         if module.run_command(["systemctl", "show", "--value", "--property=LoadState", unit])[1].strip() == "not-found":

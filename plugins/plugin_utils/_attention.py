@@ -58,7 +58,10 @@ def _server_concerns(info: Fields) -> t.Iterator[str]:
 
 
 def _master_concerns(infos: t.Mapping[str, Fields], groups: Groups, hostvars: t.Mapping[str, Fields]) -> list[str]:
-    """Only the master knows its backup's file, the snapshots and the standbys at first hand."""
+    """Return what needs attention in the whole environment, according to the master.
+
+    Only the master knows its backup's file, the snapshots and the standbys at first hand.
+    """
     masters = [host for host, info in infos.items() if info["server"]["mastership"] == "active" and info["environment"]]
     if len(masters) != 1:
         return [f"several servers act as the master: {', '.join(masters)}" if masters else "no active master has answered"]
@@ -73,7 +76,7 @@ def _master_concerns(infos: t.Mapping[str, Fields], groups: Groups, hostvars: t.
 
 
 def _rotation_concerns(result: Fields) -> t.Iterator[str]:
-    """`result` is that of the module master_secret_info."""
+    """Yield a concern if a rotation of the master secret may be incomplete. `result` is that of the module master_secret_info."""
     if "rotation" not in result:
         yield f"the master does not say whether a rotation is complete: {result.get('msg')}"
     elif result["secret"]["next_key_id"] or result["rotation"]["left"]:

@@ -18,7 +18,7 @@ import typing as t
 class _Finder:
     @staticmethod
     def find_spec(name: str, path: t.Sequence[str] | None, _target: object = None) -> importlib.machinery.ModuleSpec | None:
-        """Packages stay with Ansible's own finder."""
+        """Find a module of this collection's plugins with Python's own loader, which caches bytecode. Packages stay with Ansible's own finder."""
         if not name.startswith("ansible_collections.holdfast.sso.plugins.") or not path:
             return None
         spec = importlib.machinery.FileFinder(path[0], (importlib.machinery.SourceFileLoader, [".py"])).find_spec(name)

@@ -50,7 +50,10 @@ def _require_text(key: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
 
 
 def find_mock_values(variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> MockValues | None:
-    """None if the variable is not set. `evaluate` resolves the templates in a variable. Raises SsodError."""
+    """Return the values of sso_mock_values, or None if the variable is not set.
+
+    `evaluate` resolves the templates in a variable. Raises SsodError if the run may be a real one, or if the variable is no dictionary.
+    """
     if VARIABLE not in variables or (values := evaluate(variables[VARIABLE])) is None:
         return None
     reasons = [] if os.environ.get("HOLDFAST_MOCK") == "1" else ["HOLDFAST_MOCK=1 is not in the environment of Ansible"]

@@ -63,7 +63,10 @@ def find_real_host(variables: Variables, templar: Templar) -> str:
 
 
 def _list_targets(variables: Variables) -> t.Iterator[Target]:
-    """The host of the task counts even if the task runs elsewhere, because it gets the facts and the registered result."""
+    """Yield each host that may get the value of the lookup.
+
+    The host of the task counts even if the task runs elsewhere, because it gets the facts and the registered result.
+    """
     own = Target(variables.get("inventory_hostname", ""), variables, {})
     # Only a private API leads from a lookup to its task.
     worker = multiprocessing.current_process()
@@ -86,7 +89,10 @@ def _list_targets(variables: Variables) -> t.Iterator[Target]:
 
 
 def _list_possible_delegates(delegate_to: str, task_vars: Variables) -> dict[str, Variables]:
-    """Ansible evaluates the items of a loop before `delegate_to`. If that is a template, it may name any host."""
+    """Return the variables of each host that `delegate_to` may name.
+
+    Ansible evaluates the items of a loop before `delegate_to`. If `delegate_to` is a template, it may name any host.
+    """
     names = [*task_vars["groups"]["all"], "localhost"] if "{" in delegate_to else [delegate_to]
     hostvars = task_vars["hostvars"]
     return {name: hostvars[name] if name in hostvars else {} for name in names}  # noqa: SIM401  `get` ignores its default
@@ -102,7 +108,7 @@ def _read_keywords(play_or_task: Play | Task) -> Variables:
 
 
 def probe_real_setup(target: Target, evaluate: t.Callable[[t.Any], t.Any]) -> str:
-    """Like `find_real_setup`, on the host. Raises SsodError if the host does not answer."""
+    """Return a path that shows that the target is a real client or server, or "". Raises SsodError if the host does not answer."""
     connection = {}
     for variables in (target.defaults, target.variables):
         for name in filter(CONNECTION_VARIABLE.fullmatch, list(variables)):
@@ -128,7 +134,10 @@ def probe_real_setup(target: Target, evaluate: t.Callable[[t.Any], t.Any]) -> st
 
 
 def _ask_host(inventory: str) -> str | None:
-    """None if it does not answer."""
+    """Run a second Ansible on the only host of `inventory`.
+
+    Return the first of REAL_SETUP_PATHS that exists there, "" if none does, or None without an answer.
+    """
     script = f'for path in {" ".join(REAL_SETUP_PATHS)}; do [ ! -e "$path" ] || echo "found $path"; done; echo "found no" more'
     with tempfile.NamedTemporaryFile("w", suffix=".json", dir=C.DEFAULT_LOCAL_TMP) as file:
         print(inventory, file=file, flush=True)

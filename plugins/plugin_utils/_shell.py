@@ -36,7 +36,7 @@ class ShellAction(ActionBase):
         return self.run_script(script)
 
     def run_script(self, script: str) -> str:
-        """Returns its standard output. Raises AnsibleActionFail."""
+        """Run a shell script on the host, and return its standard output. Raises AnsibleActionFail."""
         script = f"exec 2>/dev/null\nprintf '%s' {shlex.quote(BEGINNING)}\n{script}"
         shell = f"{self._compute_environment_string()} sh"
         # Like a module, use a terminal only without pipelining.

@@ -31,7 +31,7 @@ def parse_nodes(config: str) -> Nodes:
 
 
 def list_members(config: str) -> list[str]:
-    """Empty for a file that the role has not written."""
+    """Return the names of the nodes in a corosync.conf, or [] for a file that the role has not written."""
     return list(parse_nodes(config)) if MARKER in config.splitlines() else []
 
 

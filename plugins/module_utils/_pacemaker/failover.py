@@ -30,7 +30,7 @@ BAN_WEIGHT = "-1000000"
 
 
 class Obstacle(t.NamedTuple):
-    """`kind` is one of these:
+    """One thing that would prevent a failover, with a `text` for the operator. `kind` is one of these:
 
     quorum   the cluster has none
     stuck    the cluster cannot act
@@ -57,7 +57,10 @@ class Readings(t.NamedTuple):
 
 
 def run_tool(*command: str) -> str:
-    """Empty if the tool is missing or hangs. Exit codes do not count, because corosync-quorumtool reports a missing quorum with one."""
+    """Run a command, and return its standard output, or "" if the tool is missing or hangs.
+
+    Exit codes do not count, because corosync-quorumtool reports a missing quorum with one.
+    """
     environment = {"LC_ALL": "C", "PATH": f"{os.environ.get('PATH', os.defpath)}:/usr/sbin"}
     try:
         done = subprocess.run(command, capture_output=True, env=environment, timeout=COMMAND_TIMEOUT, check=False)  # noqa: S603  fixed commands
@@ -203,7 +206,10 @@ class _View:
         return 0 if size is None else int(size.get("value", 0))
 
     def preferences(self) -> t.Iterator[Obstacle]:
-        """`crm_resource --move` leaves these. So does an interrupted playbook, but with a lifetime and a rule instead of a node."""
+        """Yield an obstacle for each constraint that ties a resource to one member.
+
+        `crm_resource --move` leaves these. So does an interrupted playbook, but with a lifetime and a rule instead of a node.
+        """
         for name in self.resources:
             for each in self.configuration.iterfind(f"constraints/rsc_location[@id='cli-prefer-{name}'][@node]"):
                 yield Obstacle("ban", f"{name} is tied to {each.get('node')}: run `crm_resource --clear --resource {name}`", resource=name)

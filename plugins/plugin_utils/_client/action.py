@@ -38,7 +38,10 @@ CURABLE_REFUSALS = ("this host has no ", "--add certificate:")
 
 
 def render_config(host: Host, servers: t.Sequence[t.Mapping[str, str]]) -> str:
-    """Empty without a server. An SSO server uses the certificate of ssod, so that its removal revokes one key."""
+    """Return the content of the host's client.toml, or "" without a server.
+
+    An SSO server uses the certificate of ssod, so that its removal revokes one key.
+    """
     return render_file("client.toml.j2", tls="/etc/ssod/tls" if host.is_server else "/etc/ssoctl/tls", servers=servers) if servers else ""
 
 
@@ -51,13 +54,13 @@ class DeliveryAction(ShellAction):
         return parse_host(self.run_first_script(SCRIPT))
 
     def render_templates(self, deliveries: t.Iterable[Delivery]) -> dict[str, str]:
-        """By `dest`."""
+        """Render the Jinja of each delivery's template, and return the texts by `dest`."""
         lookup = trust_as_template("lookup('ansible.builtin.template', _sso_entry.template, template_vars={'template_destpath': _sso_entry.dest})")
         texts = {each["dest"]: self._templar.evaluate_expression(lookup, local_variables={"_sso_entry": each}) for each in deliveries if each["template"]}
         return {dest: "" if text is None else str(text) for dest, text in texts.items()}
 
     def deliver_mock_values(self, deliveries: t.Sequence[Delivery], absent: t.Sequence[str], task_vars: dict[str, t.Any]) -> Result | None:
-        """None without sso_mock_values."""
+        """Write the deliveries with the values of sso_mock_values, and return the task's result. Return None if that variable is not set."""
         try:
             if (mock := find_mock_values(task_vars, self._templar.template)) is None:
                 return None

@@ -29,9 +29,10 @@ DEFAULT_METRICS_DIRECTORY = "/var/lib/prometheus/node-exporter"
 
 @dataclasses.dataclass(frozen=True)
 class Request:
-    """With `is_list`, `deliveries` are all of sso_deliveries, and None if that is not set. `texts` are the rendered templates, by `dest`.
+    """The deliveries that one task, or the variable sso_deliveries, wants on a host.
 
-    `config` is the content of client.toml. Without a `metrics_directory`, the host keeps its own.
+    With `is_list`, `deliveries` are all of sso_deliveries, and None if that is not set. `texts` are the rendered templates, by `dest`. `config` is
+    the content of client.toml. Without a `metrics_directory`, the host keeps its own.
     """
 
     deliveries: t.Sequence[Delivery] | None
@@ -44,7 +45,10 @@ class Request:
 
 @dataclasses.dataclass
 class Change:
-    """`request` is for the module _deliveries, which has no work unless `is_due`. `diffs` have the form of Ansible."""
+    """The plan for one Request: what to change on the host, or the `errors` that forbid the change.
+
+    `request` is for the module _deliveries, which has no work unless `is_due`. `diffs` have the form of Ansible.
+    """
 
     errors: list[str] = dataclasses.field(default_factory=list)
     request: paths.Request = dataclasses.field(default_factory=lambda: paths.Request("", "", "", {}, (), {}, (), False))
@@ -114,7 +118,7 @@ def plan_change(request: Request, host: Host) -> Change:
 
 
 def _with_defaults(entry: Entry) -> Entry:
-    """Release 0.3.0 has written fewer keys."""
+    """Return an entry of deliveries.json with defaults for the keys that release 0.3.0 did not write."""
     defaults = {"settle": 15, "revert": True}
     action = entry["action"] and entry["action"] | {key: entry["action"].get(key, value) for key, value in defaults.items()}
     return entry | {"check": entry.get("check", []), "action": action}

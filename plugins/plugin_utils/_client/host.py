@@ -37,7 +37,10 @@ done
 
 @dataclasses.dataclass(frozen=True)
 class Host:
-    """`build` is the directory of ssoctl, or empty. `files` have the permissions and the content for each path. A credential has neither."""
+    """What SCRIPT has found on a host.
+
+    `build` is the directory of ssoctl, or empty. `files` have the permissions and the content for each path. A credential has neither.
+    """
 
     is_root: bool = True
     build: str = ""
@@ -54,7 +57,7 @@ class Host:
         return self.files.get(path) == (f"{paths.file_mode(path):o}:0", content)
 
     def read_document(self) -> dict[str, t.Any]:
-        """Raises ValueError."""
+        """Return the parsed deliveries.json, or {} if the host has none. Raises ValueError if it is damaged."""
         return dict(json.loads(self.read(paths.PLAN_FILE))) if paths.PLAN_FILE in self.files else {}
 
 

@@ -23,7 +23,7 @@ DAEMON_SOURCE = pathlib.Path(__file__).resolve().parents[3] / "daemon/src"
 
 
 class MockFiles(t.NamedTuple):
-    """`files` are for the module _mock_deliveries."""
+    """The files with test values for the module _mock_deliveries, and the errors and warnings from making them."""
 
     files: list[dict[str, t.Any]]
     errors: list[str]
@@ -31,7 +31,7 @@ class MockFiles(t.NamedTuple):
 
 
 def make_mock_files(deliveries: t.Iterable[Delivery], texts: t.Mapping[str, str], mock: MockValues) -> MockFiles:
-    """`texts` are the rendered templates, by `dest`."""
+    """Fill each delivery's template with the test values, and add a drop-in for each credential. `texts` are the rendered templates, by `dest`."""
     # The collection has the source of ssoctl, and these files need only Python's own library.
     sys.path.insert(0, str(DAEMON_SOURCE))
     try:

@@ -43,9 +43,10 @@ OUR_RESOURCES = (DATABASE_CLONE, "sso-database-address", MASTER_CLONE, "sso-mast
 
 @dataclasses.dataclass(frozen=True)
 class Inventory:
-    """`results` are those of the module _cluster_info. `lost` are the members that rebuild_cluster.yml gives up.
+    """The input of `plan_members`: the members that the inventory wants, and what the hosts have reported.
 
-    In site.yml, each of the `servers` has its status in the variable `__sso_info`.
+    `results` are those of the module _cluster_info. `lost` are the members that rebuild_cluster.yml gives up. In site.yml, each of the `servers` has
+    its status in the variable `__sso_info`.
     """
 
     members: t.Sequence[str]
@@ -59,13 +60,14 @@ class Inventory:
         return [info for name in self.servers if "server" in (info := self.hostvars[name].get("__sso_info", {}))]
 
     def may_be_server(self, name: str) -> bool:
-        """Without the SSO database, nobody knows which servers were removed."""
+        """Whether `name` may still be an enrolled server. Without the SSO database, nobody knows which servers were removed."""
         lists = [{each["name"] for each in info["servers"]} for info in self.statuses if info.get("servers")]
         return name in lists[0] if lists else name in self.servers or bool(self.statuses)
 
 
 def plan_members(inventory: Inventory) -> dict[str, t.Any]:
-    """
+    """Plan how the cluster gets the members of the inventory. The result has these keys:
+
     errors       the reasons against the run
     warnings     what will fail later
     steps        what tasks/members of the role cluster do, in this order
@@ -96,7 +98,7 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
 
 
 def _number_nodes(addresses: t.Mapping[str, str], in_files: Nodes, running: RunningCluster | None) -> Nodes:
-    """A member keeps its id. A new one gets an id that no list has."""
+    """Return the id and the address of each node. A member keeps its id. A new one gets an id that no list has."""
     ids = {name: node["id"] for name, node in (running.nodes if running else {}).items()}
     for name, node in in_files.items():
         if node["id"] not in ids.values():
@@ -107,7 +109,7 @@ def _number_nodes(addresses: t.Mapping[str, str], in_files: Nodes, running: Runn
 
 
 def _stopped_cluster_errors(inventory: Inventory, hosts: t.Mapping[str, Host]) -> t.Iterator[str]:
-    """Without a quorum, a run may only form the first cluster, or start the same members again."""
+    """Yield the reasons against a run while no cluster has a quorum. Such a run may only form the first cluster, or start the same members again."""
     members, established = set(inventory.members), {name: host for name, host in hosts.items() if host.is_established}
     if not established:
         enrolled = [each for info in inventory.statuses if info["server"].get("managed_by") == "cluster" for each in info.get("servers") or ()]
@@ -148,7 +150,10 @@ def _removal_command(name: str, is_gone: bool = False) -> str:
 
 
 def _missing_member_errors(name: str, running: RunningCluster, inventory: Inventory) -> t.Iterator[str]:
-    """A run drops only a member that a person has stopped, removed from Pacemaker, or removed from the environment."""
+    """Yield the reason against dropping a member that the inventory no longer lists.
+
+    A run drops only a member that a person has stopped, removed from Pacemaker, or removed from the environment.
+    """
     host = running.hosts.get(name)
     if name in running.view.joined or (host and host.is_established and host.joined):
         yield f"{name} still runs in the cluster, and is not in group sso_cluster: put it back there, or first run {_removal_command(name)}"
@@ -241,8 +246,9 @@ def _drop_step(name: str, running: RunningCluster, nodes: Nodes) -> Fields:
 
 
 def plan_removal(*, name: str, members: t.Sequence[str], results: t.Sequence[Fields], is_gone: bool) -> dict[str, t.Any]:
-    """
-    errors     the reasons against taking the server `name` out of the cluster
+    """Plan how to take the server `name` out of the cluster. The result has these keys:
+
+    errors     the reasons against the removal
     steps      one step, or none if the server is no member
     is_member  whether the host still has the files of a member
     skipped    the hosts of sso_cluster that have no running part of the database afterwards

@@ -32,7 +32,10 @@ NOT_FOUND = 127
 
 @dataclasses.dataclass(frozen=True)
 class Rebuild:
-    """`results` are those of the module _cluster_info. Each of the `servers` has its status in the variable `__sso_info`."""
+    """The input of `plan_rebuild`: the members that are lost, the new members, and what the hosts have reported.
+
+    `results` are those of the module _cluster_info. Each of the `servers` has its status in the variable `__sso_info`.
+    """
 
     lost: t.Sequence[str]
     members: t.Sequence[str]
@@ -43,7 +46,10 @@ class Rebuild:
 
 
 def plan_rebuild(rebuild: Rebuild) -> dict[str, t.Any]:
-    """The `errors`, and the `survivors` with the settings of their database. There is no survivor if an earlier run has given up the old cluster."""
+    """Return the `errors` that forbid the rebuild, and the `survivors` with the settings of their database.
+
+    There is no survivor if an earlier run has given up the old cluster.
+    """
     hosts = read_hosts(rebuild.results)
     errors = [f"{name} is lost, and still in the inventory: take it out, and give each new host a new name" for name in rebuild.lost if name in rebuild.servers]
     errors += [f"{name} does not answer: the new cluster needs all its members" for name in rebuild.members if name not in {*hosts, *rebuild.lost}]
@@ -82,7 +88,10 @@ def list_old_fence_requests(*, lost: t.Sequence[str], members: t.Sequence[str], 
 
 
 def old_fence_errors(*, lost: t.Sequence[str], results: t.Sequence[Fields]) -> list[str]:
-    """`results` are those of the agents, for `list_old_fence_requests`. An agent that is missing or hangs has proved nothing."""
+    """Return an error for each survivor that the lost members could still power off.
+
+    `results` are those of the agents, for `list_old_fence_requests`. An agent that is missing or hangs has proved nothing.
+    """
     return [
         f"{', '.join(lost)} could still power off {each['item']['member']}, if they are only cut off or boot again: change the password of its"
         " fence device, there and in sso_fence_parameters. If those machines can never run again, add -e sso_server_is_gone=true instead"
@@ -108,7 +117,10 @@ def _survivor_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Ite
 
 
 def _living_member_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
-    """The survivor may be the one that is cut off, so what the other servers see counts too."""
+    """Yield an error for each member that is named as lost, and still runs.
+
+    The survivor may be the one that is cut off, so what the other servers see counts too.
+    """
     reused = [link_address(name=name, hostvars=rebuild.hostvars) for name in rebuild.members]
     alive = {name for host in survivors.values() for name in host.joined}
     for host in survivors.values():

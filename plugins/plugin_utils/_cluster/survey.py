@@ -66,7 +66,7 @@ class Host:
 
 
 def read_hosts(results: t.Sequence[Fields]) -> dict[str, Host]:
-    """`results` are those of a loop over hosts."""
+    """Return a Host for each host that has answered, by its name. `results` are those of a loop of _cluster_info over hosts."""
     return {each["item"]: Host(**each["member"]) for each in results if "member" in each}
 
 
@@ -138,7 +138,7 @@ def _quorate(hosts: t.Mapping[str, Host]) -> list[str]:
 
 
 def find_running_cluster(hosts: t.Mapping[str, Host], leaving: t.Container[str] = ()) -> RunningCluster | None:
-    """None without a quorum. It prefers the view of a member that stays, and whose Pacemaker answers."""
+    """Return the part of the cluster that has the quorum, or None. It prefers the view of a member that stays, and whose Pacemaker answers."""
     asked = min(_quorate(hosts), key=lambda name: (name in leaving, not hosts[name].resources, name), default=None)
     return RunningCluster(asked, hosts) if asked else None
 

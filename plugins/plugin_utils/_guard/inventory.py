@@ -34,7 +34,10 @@ def is_forbidden_as_master(variables: t.Mapping[str, t.Any]) -> bool:
 
 
 def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str = "sso_servers") -> list[str]:
-    """`needed` is a group that must have a host. If a group is not part of sso_servers, lists made from the groups would lack servers."""
+    """Return an error if a server is missing from the group sso_servers, or if the group `needed` has no host.
+
+    If a group is not part of sso_servers, lists made from the groups would lack servers.
+    """
     servers = set(groups.get("sso_servers", ()))
     strays = {group: [name for name in groups.get(group, ()) if name not in servers] for group in SERVER_INVENTORY_GROUPS}
     errors = [f"{', '.join(names)} {'are' if names[1:] else 'is'} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
@@ -44,7 +47,7 @@ def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str
 
 
 def _source_hint(sources: t.Sequence[str]) -> str:
-    """Empty if nothing is wrong with -i. A source with a comma is a list of hosts."""
+    """Return a hint about a mistake in -i, or "" if there is none. A source with a comma is a list of hosts."""
     read = {os.path.realpath(each) for each in sources}
     for source in filter(os.path.isfile, sources):
         directory = os.path.dirname(source)

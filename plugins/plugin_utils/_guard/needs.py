@@ -21,9 +21,10 @@ CERTIFIED_GROUPS = ("sso_servers", "sso_database", "sso_monitoring")
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """`limited_to` has the hosts that --limit leaves, or None without --limit. `value` returns a variable, or None if it is not set.
+    """What the guard knows of one run of a playbook: its inventory, its --limit and its variables.
 
-    `unknown_variables` are set, but Holdfast does not use them. `find_hosts` returns the hosts of the inventory that match a pattern.
+    `limited_to` has the hosts that --limit leaves, or None without --limit. `value` returns a variable, or None if it is not set. `unknown_variables`
+    are set, but Holdfast does not use them. `find_hosts` returns the hosts of the inventory that match a pattern.
     """
 
     groups: Groups
@@ -54,12 +55,12 @@ def _limit_errors(run: Run, hosts: t.Sequence[str], what: str) -> list[str]:
 
 
 def _in_limit(*groups: str) -> Need:
-    """If these groups have hosts, --limit must leave one."""
+    """Return the need that --limit leaves a host of these groups, if they have any."""
     return lambda run: _limit_errors(run, run.hosts(*groups), f"every host of {' and '.join(filter(run.hosts, groups))}")
 
 
 def _group(*names: str) -> Need:
-    """The inventory must have a host in one of these groups, and --limit must leave one."""
+    """Return the need that the inventory has a host in one of these groups, and that --limit leaves one."""
     return lambda run: inventory_group_errors(run.groups, run.sources, next(filter(run.hosts, names), names[0])) or _in_limit(*names)(run)
 
 
@@ -74,7 +75,7 @@ def _variable(name: str, hint: str, unless: t.Sequence[str] = ()) -> Need:
 
 
 def _chosen_host(variable: str, otherwise: Need = lambda run: []) -> Need:
-    """An optional variable with the hosts of a play."""
+    """Return the need that `variable` matches a host of the run. If the variable is not set, `otherwise` applies."""
 
     def need(run: Run) -> list[str]:
         pattern = run.value(variable)
@@ -133,7 +134,7 @@ def _backup_for_dump(run: Run) -> list[str]:
 
 
 def _strictness(run: Run) -> list[str]:
-    """Ansible would read a misspelt value as false, and the run would report success."""
+    """Refuse a value of sso_strict that is neither true nor false. Ansible would read a misspelt value as false, and the run would report success."""
     value = str(run.value("sso_strict"))
     is_valid = not run.is_set("sso_strict") or value.lower() in ("true", "yes", "on", "1", "false", "no", "off", "0")
     return [] if is_valid else [f"sso_strict is {value}: use true or false"]

@@ -69,7 +69,7 @@ def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fiel
 
 
 def overruled_errors(*, host: str, info: Fields) -> list[str]:
-    """Whether the host is no longer the master at the end of its promotion."""
+    """Return an error if the host is no longer the master at the end of its promotion."""
     environment = info.get("environment") or {"master": host}
     if environment["master"] == host:
         return []
@@ -77,7 +77,10 @@ def overruled_errors(*, host: str, info: Fields) -> list[str]:
 
 
 def cut_off_errors(*, host: str, plan: Fields, info: Fields) -> list[str]:
-    """The servers that have reported since the promotion, but have no connection to the host. No run has tested the ports between plain servers."""
+    """Return an error for each server that has reported since the promotion, but has no connection to the host.
+
+    No run has tested the ports between plain servers.
+    """
     if not plan["was_plain"] or not (info.get("everywhere") and info["environment"]):
         return []
     silent = {each["name"] for each in info["everywhere"]["servers"] if not each["answers"]} - {plan["old_master"]}

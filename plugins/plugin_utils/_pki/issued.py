@@ -16,17 +16,17 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates imp
 
 
 def load_first(pem: bytes) -> list[t.Any]:
-    """The first certificate, or none."""
+    """Return a list with the first certificate in `pem`, or [] if it has no readable one."""
     with contextlib.suppress(ValueError):
         return load_certificates(pem)[:1]
     return []
 
 
 def program_copy(pki_dir: str, name: str) -> pathlib.Path:
-    """The folder of a person or a program may be moved away, with its certificate."""
+    """Return the path of the control node's copy of a person's or a program's certificate. Their own folder may be moved away."""
     return pathlib.Path(pki_dir, "issued", "programs", f"{name}.pem")
 
 
 def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
-    """Those of the hosts."""
+    """Return the certificates that were issued to hosts, by the path of their copy."""
     return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}

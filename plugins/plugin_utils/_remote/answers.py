@@ -21,14 +21,20 @@ MAX_RANK_AHEAD = 86_400
 
 
 class Position(t.NamedTuple):
-    """`rank` is empty before release 0.4.0. Its second number names the value."""
+    """The place of an answer in the history of a configuration, for comparing it with other answers.
+
+    `rank` is empty before release 0.4.0. Its second number names the value.
+    """
 
     rank: list[int]
     version: int
 
 
 class Answer(t.NamedTuple):
-    """`position` is None unless it has a configuration. It is not final if another server may have a better one."""
+    """One server's answer to a lookup, and how far it can be trusted.
+
+    `position` is None unless the answer has a configuration. An answer is not final if another server may have a better one.
+    """
 
     status: int
     content: bytes
@@ -46,7 +52,10 @@ class Answer(t.NamedTuple):
 
 
 def judge_answer(status: int, content: bytes, seen: Position | None, *, is_provisional: bool, is_after_refusal: bool) -> Answer:
-    """`is_after_refusal`: another server has refused the database's row."""
+    """Parse a server's response, and judge whether it is provisional, or older than what the run has `seen`.
+
+    `is_after_refusal`: another server has refused the database's row.
+    """
     position, is_cached = None, False
     with contextlib.suppress(ValueError, LookupError, TypeError, AttributeError):  # the caller reports this
         document = json.loads(content)

@@ -23,7 +23,10 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers im
 
 @dataclasses.dataclass(frozen=True)
 class Server:
-    """`state` is the result of the module host_state, and `is_listed` is sso_may_become_master."""
+    """One server, as the inventory lists it and as it runs.
+
+    `state` is the result of the module host_state, and `is_listed` is sso_may_become_master.
+    """
 
     name: str
     state: ServerInfo

@@ -13,7 +13,7 @@ _CUT = f'"act":"{AUDIT_ACTION_LOG_CUT}"'.encode()
 
 
 class ActCount(msgspec.Struct):
-    """Allowed acts with one subject. `last` is in seconds since 1970, like all times here."""
+    """How often the caller was allowed one act on one subject. `last` is in seconds since 1970, like all times here."""
 
     act: str
     subject: str
@@ -22,14 +22,17 @@ class ActCount(msgspec.Struct):
 
 
 class Gap(msgspec.Struct):
-    """Lines are missing between these times. `after` is None at the beginning of the log."""
+    """A period for which the log lacks lines. `after` is None at the beginning of the log."""
 
     after: float | None
     before: float
 
 
 class Summary(msgspec.Struct):
-    """`begins` is None if the log is empty. `groups` are those of a Unix user on this host."""
+    """What one caller has done according to one server's audit log, and where that log has gaps.
+
+    `begins` is None if the log is empty. `groups` are those of a Unix user on this host.
+    """
 
     acts: list[ActCount]
     gaps: list[Gap]
@@ -38,7 +41,10 @@ class Summary(msgspec.Struct):
 
 
 def summarize(lines: Iterable[bytes], principal: str) -> Summary:
-    """A year has millions of lines, so this parses only those that may be the caller's."""
+    """Count the allowed acts of `principal` in the lines of an audit log, and find the gaps in the log.
+
+    A year has millions of lines, so this parses only those that may be the caller's.
+    """
     principal = normalize_principal(principal)
     needle = (b'"caller":' + msgspec.json.encode(principal)).lower()
     acts: dict[tuple[str, str], ActCount] = {}

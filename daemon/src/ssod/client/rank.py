@@ -14,20 +14,26 @@ MAX_RANK_AHEAD = 86_400
 
 
 class Position(NamedTuple):
-    """`rank` has two times, in microseconds since 1970. The second one names the value. It is None before release 0.4.0."""
+    """The place of an answer in the history of a configuration, for comparing it with other answers.
+
+    `rank` has two times, in microseconds since 1970. The second one names the value. It is None before release 0.4.0.
+    """
 
     version: int
     rank: tuple[int, int] | None = None
 
     @classmethod
     def of(cls, document: Mapping[str, Any]) -> Position:
-        """Raises KeyError, TypeError, ValueError."""
+        """Read the position from a server's answer. Raises KeyError, TypeError, ValueError."""
         rank = document.get("rank")
         return cls(int(document["version"]), None if rank is None else (int(rank[0]), int(rank[1])))
 
 
 def is_older(answer: Position, seen: Position | None, *, is_cached: bool) -> bool:
-    """Without a rank, only the database may lower a version, because somebody may have restored it."""
+    """Whether `answer` is older than what the reader has `seen`, so that the reader must refuse it.
+
+    Without a rank, only the database may lower a version, because somebody may have restored it.
+    """
     if seen is None:
         return False
     if answer.rank is None or seen.rank is None or seen.rank[0] > (time.time() + MAX_RANK_AHEAD) * 1_000_000:

@@ -70,7 +70,7 @@ class RowState(NamedTuple):
 
     @property
     def updated_at(self) -> int:
-        """By the clock of the server that wrote the row. 0 for a deletion, and in a table without this column."""
+        """When the row was written, by the clock of its writer. 0 for a deletion, and in a table without this column."""
         moment = self.row.columns.get("updated_at") if self.row is not None else None
         return (moment.replace(tzinfo=moment.tzinfo or UTC) - _EPOCH) // timedelta(microseconds=1) if moment else 0
 
@@ -80,7 +80,10 @@ class RowState(NamedTuple):
 
     @property
     def order(self) -> tuple[int, int, int]:
-        """Removing a field keeps the signature, so the row with fewer values is the later one."""
+        """The sort key that puts the states of a row from the oldest to the newest.
+
+        Removing a field keeps the signature, so the row with fewer values is the later one.
+        """
         return self.stamp, self.updated_at, -len(self.fields)
 
     @property
@@ -130,7 +133,7 @@ class Decisions(NamedTuple):
         return state.rank >= (self.settled if state.row is None else self.generation)
 
     def rank_value(self, state: RowState) -> int:
-        """Like `state.rank`, but only `keep` and `discard` raise it."""
+        """Return the rank of a state's value. It differs from `state.rank` in that only `keep` and `discard` raise it."""
         return max(state.stamp, min(state.rank, self.generation))
 
     def has_withdrawn(self, right: str | keys.RestoreRecord, time: int) -> bool:
@@ -178,7 +181,7 @@ class Decisions(NamedTuple):
         return bool(self._rank_of_loss(keys.LostRightsOf(application)))
 
     def describe_losses(self, ranks: Mapping[RowId, int]) -> dict[str, Withdrawal]:
-        """What the ledger must say about these lost configurations."""
+        """Return the ledger entries that record these lost configurations."""
         named, losses = set(self._list_losses(keys.LostConfig)), list[tuple[keys.Loss, int]]()
         for row, rank in ranks.items():
             loss = keys.LostConfig(*row.key)
@@ -188,8 +191,9 @@ class Decisions(NamedTuple):
         return _to_withdrawals(losses)
 
     def describe_lost_rights(self, rights: Mapping[keys.Loss, tuple[int, str | None]]) -> dict[str, Withdrawal]:
-        """What the ledger must say, so that a server without these rows can withdraw their rights too. Each right or field has its
-        rank and its application.
+        """Return the ledger entries that record these lost rights and fields.
+
+        With them, a server without these rows can withdraw their rights too. `rights` has the rank and the application of each.
         """
         named: set[keys.Loss] = {*map(keys.LostRight, self.list_lost_rights()), *self._list_losses(keys.LostField)}
         losses = []
@@ -209,12 +213,12 @@ class Decisions(NamedTuple):
 
 
 def _to_withdrawals(losses: Iterable[tuple[keys.Loss, int]]) -> dict[str, Withdrawal]:
-    """Of several ranks of one loss, the highest counts."""
+    """Turn losses and their ranks into ledger entries. Of several ranks of one loss, the highest counts."""
     return {keys.to_key(loss): Withdrawal(rank, True) for loss, rank in sorted(losses, key=lambda each: each[1])}
 
 
 def find_last_repair(generation: int, withdrawals: Withdrawals) -> int:
-    """`Decisions.settled`, from the fields of a ledger."""
+    """Return the time of the last repair of any kind (`Decisions.settled`), from the fields of a ledger."""
     return max(generation, withdrawals.get(_LAST_REPAIR, NEVER_WITHDRAWN).at)
 
 
@@ -225,7 +229,10 @@ def choose(known: Known, decisions: Decisions, identity: int | None = None) -> R
 
 
 def find_newer(known: Known, decisions: Decisions, identity: int | None = None) -> RowState | None:
-    """The newest lost state, if a write that builds on the database's row would hide it. That still applies after `keep`."""
+    """Return the newest lost state if a write that builds on the database's row would hide it, or None.
+
+    `keep` does not change this.
+    """
     states = [each for each in known.states if each is known.mirror or each.row is not None or decisions.is_undecided(each)]
     newest = max(_of_identity(states, identity), key=lambda each: each.order, default=None)
     return None if newest is known.mirror else newest
@@ -270,7 +277,10 @@ def advance(row: RowId, known: Known, found: Found, decisions: Decisions) -> Kno
 
 
 def is_same(ours: RowState, theirs: RowState) -> bool:
-    """A write-back may have given `theirs` another number."""
+    """Whether both are the same state of a row.
+
+    The version does not count, because a write-back may have given `theirs` another one.
+    """
     if ours.row is None or theirs.row is None:
         return ours.row is theirs.row and (ours.stamp == theirs.stamp or ours.record == theirs.record)
     has_lost_removal = ours.fields < theirs.fields and ours.record.version > theirs.record.version

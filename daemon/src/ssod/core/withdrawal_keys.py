@@ -10,17 +10,20 @@ from typing import TypeVar
 
 @dataclass(frozen=True, slots=True)
 class LastRepair:
-    """It settles the mappings and the deletions that were lost before its time."""
+    """Record of the last repair. It settles the mappings and the deletions that were lost before its time."""
 
 
 @dataclass(frozen=True, slots=True)
 class EndOfLosses:
-    """Its time ends all earlier records whose names begin with `Lost`, also those of which a server has not heard yet."""
+    """Record that ends all earlier records whose names begin with `Lost`, also those of which a server has not heard yet."""
 
 
 @dataclass(frozen=True, slots=True)
 class LostConfig:
-    """Only local copies have its newest version. An empty `name` stands for those that the ledger has no room to name."""
+    """Record of a configuration whose newest version only local copies have.
+
+    An empty `name` stands for those that the ledger has no room to name.
+    """
 
     application: str
     name: str
@@ -28,28 +31,28 @@ class LostConfig:
 
 @dataclass(frozen=True, slots=True)
 class LostConfigsOf:
-    """The application has at least one LostConfig."""
+    """Record of an application that has at least one LostConfig."""
 
     application: str
 
 
 @dataclass(frozen=True, slots=True)
 class LostRight:
-    """Only local copies have the row that grants this right."""
+    """Record of a right whose granting row only local copies have."""
 
     right: str
 
 
 @dataclass(frozen=True, slots=True)
 class LostRightsOf:
-    """The application has lost rights that the ledger has no room to name."""
+    """Record of an application with lost rights that the ledger has no room to name."""
 
     application: str
 
 
 @dataclass(frozen=True, slots=True)
 class LostField:
-    """Only a lost definition has this field."""
+    """Record of a field that only a lost definition of the application has."""
 
     application: str
     field: str
@@ -57,7 +60,7 @@ class LostField:
 
 @dataclass(frozen=True, slots=True)
 class RemovedField:
-    """The values that were written to this field until the time of its removal do not count."""
+    """Record of the removal of a field. The values that were written to the field until then do not count."""
 
     application: str
     field: str
@@ -65,7 +68,10 @@ class RemovedField:
 
 @dataclass(frozen=True, slots=True)
 class DestroyedVersion:
-    """Its number does not identify a version, because a restore uses numbers again. `identity` is that of the application."""
+    """Record of a version of a configuration that somebody has destroyed.
+
+    Its number does not identify a version, because a restore uses numbers again. `identity` is that of the application.
+    """
 
     application: str
     name: str
@@ -97,7 +103,7 @@ def to_key(record: RestoreRecord) -> str:
 
 
 def from_key(key: str) -> RestoreRecord | None:  # noqa: PLR0911  one case for each kind
-    """None for a withdrawn right."""
+    """Parse a key of `Ledger.withdrawals` into its record. Return None for the key of a withdrawn right."""
     match key.split("/"):
         case ["decided", "mapping"]:
             return LastRepair()
@@ -119,6 +125,9 @@ def from_key(key: str) -> RestoreRecord | None:  # noqa: PLR0911  one case for e
 
 
 def find_records(keys: Iterable[str], kind: type[_R]) -> Iterator[_R]:
-    """A ledger can be large, so this converts only the keys that may be of this kind."""
+    """Yield the records of one kind among the keys of a ledger.
+
+    A ledger can be large, so this parses only keys with their prefix.
+    """
     prefix = _PREFIXES[kind]
     return (record for key in keys if key.startswith(prefix) and isinstance(record := from_key(key), kind))

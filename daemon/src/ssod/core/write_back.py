@@ -11,9 +11,11 @@ from ssod.core.rights import RowId, row_right
 
 
 class RowPlan(NamedTuple):
-    """Write the `steps` in this order, so that the last one is current. `newer` is the lost row that becomes current, and `older`
-    are those that enter the history. `unfit` ones stay lost, because the history would not keep them. `deletion` is a lost one,
-    which is only reported.
+    """What a repair writes back for one row, and what it leaves out.
+
+    Write the `steps` in this order, so that the last one is current. `newer` is the lost row that becomes current, and `older` are
+    those that enter the history. `unfit` ones stay lost, because the history would not keep them. `deletion` is a lost one, which
+    is only reported.
     """
 
     steps: Sequence[RowState] = ()
@@ -24,8 +26,10 @@ class RowPlan(NamedTuple):
 
 
 def plan_row(known: Known, limits: HistoryLimits | None = None, fields: Collection[str] = ()) -> RowPlan:
-    """`known` has what the database has, and the lost states of all servers. Without `limits`, only the newest row counts.
-    `fields` are those of the application. Removing another one from a row takes a version.
+    """Plan which lost states of one row to write back, within the limits of the history.
+
+    `known` has what the database has, and the lost states of all servers. Without `limits`, only the newest row counts. `fields`
+    are those of the application. Removing another one from a row takes a version.
     """
     if not known.lost:
         return RowPlan()
@@ -49,8 +53,10 @@ def plan_row(known: Known, limits: HistoryLimits | None = None, fields: Collecti
 
 
 def plan_application(row: RowId, known: Known, decisions: Decisions) -> RowPlan:
-    """Several applications may have had the name. The newest one returns, unless the database has another one that is not deleted.
-    The others are `unfit`.
+    """Plan which lost definition of an application to write back.
+
+    Several applications may have had the name. The newest one returns, unless the database has another one that is not deleted. The
+    others are `unfit`.
     """
     current = known.mirror
     plans = {
@@ -70,7 +76,10 @@ def _of(states: Sequence[RowState], identity: int | None) -> tuple[RowState, ...
 
 
 def find_author(state: RowState) -> Author:
-    """For the record of a state that comes back. The copy of an earlier release has no author, and neither has a grant."""
+    """Return the author to record for a state that is written back.
+
+    The copy of an earlier release has no author, and neither has a grant. These get UNKNOWN_AUTHOR.
+    """
     return state.author or UNKNOWN_AUTHOR._replace(origin=Origin(state.record.version, state.stamp))
 
 
@@ -83,7 +92,9 @@ def choose_version(own: int, highest: int, room: int) -> int:
 
 
 def adjust_base(base: int, version: int, *, is_staged_later: bool) -> int:
-    """The base of a pending value, whose configuration has the number `version` now. If the configuration has changed after the
-    value was staged, the two must differ, so that nobody activates it by accident.
+    """Return the version that a pending value is based on, now that its configuration has the number `version`.
+
+    If the configuration has changed after the value was staged, the two must differ, so that nobody activates the value by
+    accident.
     """
     return version if is_staged_later else min(base, version - 1)

@@ -10,7 +10,7 @@ T = TypeVar("T")
 
 
 class AbandonableCall:
-    """One thread runs it, and another one may set `is_abandoned`."""
+    """A database call that its caller can give up. One thread runs it, and another one may set `is_abandoned`."""
 
     is_abandoned = False
 

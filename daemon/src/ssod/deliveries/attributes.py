@@ -15,7 +15,7 @@ _ACL_HEADER_BYTES, _ACL_ENTRY, _OWNING_GROUP = 4, struct.Struct("<HHI"), 0x04
 
 
 def read_attributes(descriptor: int) -> Attributes:
-    """An empty ACL means that the file has none."""
+    """Return the SELinux label and the ACL of an open file. An empty ACL means that the file has none."""
     found = dict(NO_ACL)
     for name in (_LABEL, _ACL):
         try:
@@ -27,14 +27,17 @@ def read_attributes(descriptor: int) -> Attributes:
 
 
 def read_mode(st_mode: int, attributes: Attributes) -> int:
-    """With an ACL, the group bits of `st_mode` are its mask. This has what the owning group may really do."""
+    """Return the file's mode, with the rights that its owning group really has. With an ACL, `st_mode` shows the mask there."""
     entries = _ACL_ENTRY.iter_unpack(attributes.get(_ACL, b"")[_ACL_HEADER_BYTES:])
     group: int = next((allowed for tag, allowed, _unused in entries if tag == _OWNING_GROUP), 0o7)
     return stat.S_IMODE(st_mode) & (~stat.S_IRWXG | group << 3)
 
 
 def write_attributes(descriptor: int, mode: int, attributes: Attributes) -> None:
-    """The named users of an ACL keep their rights, unless the ACL has another `mode`. Then it limits them, like chmod."""
+    """Give an open file this mode, SELinux label and ACL.
+
+    The named users of an ACL keep their rights, unless the ACL has another `mode`. Then `mode` limits them, like chmod.
+    """
     if _LABEL in attributes and read_attributes(descriptor).get(_LABEL) != attributes[_LABEL]:
         try:
             os.setxattr(descriptor, _LABEL, attributes[_LABEL])

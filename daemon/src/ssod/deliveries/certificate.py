@@ -13,7 +13,7 @@ _VERSION_TAG, _UTC_TIME_TAG = 0xA0, 0x17
 
 
 def _split_der(data: bytes) -> list[tuple[int, bytes]]:
-    """The tag and the content of each element."""
+    """Split DER data into its elements, and return the tag and the content of each."""
     elements = []
     while data:
         start = 2 + (data[1] & 0x7F if data[1] & 0x80 else 0)
@@ -24,7 +24,10 @@ def _split_der(data: bytes) -> list[tuple[int, bytes]]:
 
 
 def _read_not_after(der: bytes) -> float:
-    """RFC 5280, section 4.1: the validity follows the serial number, the algorithm and the issuer."""
+    """Return when a certificate in DER expires, in seconds since 1970.
+
+    RFC 5280, section 4.1: the validity follows the serial number, the algorithm and the issuer.
+    """
     fields = [content for tag, content in _split_der(_split_der(_split_der(der)[0][1])[0][1]) if tag != _VERSION_TAG]
     tag, text = _split_der(fields[3])[1]
     century = (b"19" if text >= b"50" else b"20") if tag == _UTC_TIME_TAG else b""
@@ -32,7 +35,7 @@ def _read_not_after(der: bytes) -> float:
 
 
 def read_expiry(path: str) -> float | None:
-    """Of the certificate in the file that ends first, in seconds since 1970. None if the file cannot be read."""
+    """Return the earliest expiry of the certificates in a PEM file, in seconds since 1970, or None if the file cannot be read."""
     try:
         return min(_read_not_after(base64.b64decode(each)) for each in _PEM.findall(Path(path).read_bytes()))
     except (OSError, ValueError, IndexError):
@@ -40,7 +43,7 @@ def read_expiry(path: str) -> float | None:
 
 
 def describe_expiry(expiry: float | None, now: float) -> str:
-    """Empty while there is enough time."""
+    """Return a warning that this host's certificate has expired or expires soon, or "" while there is enough time."""
     if expiry is None or expiry - now > WARNING_SECONDS:
         return ""
     verb = "has expired" if expiry <= now else "expires"
@@ -48,7 +51,10 @@ def describe_expiry(expiry: float | None, now: float) -> str:
 
 
 def explain_outage(reason: str, expiry: float | None, now: float) -> str:
-    """A server closes the connection if it does not accept the certificate, which looks like its own fault."""
+    """Return why no server answers, and name this host's certificate if that is the likely cause.
+
+    A server closes the connection if it does not accept the certificate, which looks like a fault of the server.
+    """
     if reason and expiry is not None and expiry <= now:
         return describe_expiry(expiry, now)
     if _CLOSED_CONNECTION.search(reason):

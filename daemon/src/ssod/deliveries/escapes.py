@@ -29,7 +29,7 @@ _XML_ENTITIES = {ord(each): f"&#{ord(each)};" for each in "'\t\n\r"} | {
 
 
 class DoesNotFit(Exception):
-    """Says why, without the value."""
+    """A value cannot be written with its escape. The message says why, without the value."""
 
 
 class Place(NamedTuple):
@@ -57,7 +57,7 @@ def _refuse(pattern: re.Pattern[str] | str, value: str, reason: str) -> None:
 
 
 def _without_last_line_end(value: str, place: Place) -> str:
-    """The template's line end follows, and a PEM file must get no empty line."""
+    """Drop the value's last line end if the template's own follows, because a PEM file must get no empty line."""
     return re.sub(r"\r?\n\Z", "", value) if place.is_alone and place.has_line_end else value
 
 
@@ -77,7 +77,10 @@ def _raw(value: str, place: Place) -> str:
 
 
 def _json(value: str, _place: Place) -> str:
-    """JSON allows some control characters as they are, but YAML and TOML do not."""
+    """Escape a value for a string in double quotes in JSON, YAML or TOML.
+
+    JSON allows some control characters as they are, but YAML and TOML do not.
+    """
     return _CONTROL_CHARACTER.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False)[1:-1])
 
 
@@ -92,7 +95,10 @@ def _shell(value: str, _place: Place) -> str:
 
 
 def _env(value: str, _place: Place) -> str:
-    """Docker Compose, python-dotenv, systemd and a shell all read the result in the same way."""
+    """Quote a value for an environment file.
+
+    Docker Compose, python-dotenv, systemd and a shell all read the result in the same way.
+    """
     _refuse(r"[\0\r]|\$\{|\\\Z", value, "it has a NUL, a carriage return, ${ or a last backslash, which |env cannot write")
     if not NOT_IN_ENV_QUOTES.search(value):
         return f"'{value}'"
@@ -106,7 +112,10 @@ def _pgpass(value: str, _place: Place) -> str:
 
 
 def _properties(value: str, _place: Place) -> str:
-    """Only ASCII, because Java reads the file as Latin-1 or as UTF-8, depending on the program."""
+    """Escape a value for a Java properties file.
+
+    The result is ASCII, because a program may read the file as Latin-1 or as UTF-8.
+    """
     units = memoryview(value.encode("utf-16")).cast("H")[1:]
     return "".join(chr(each) if 32 < each < 127 and chr(each) not in "\\=:#!" else f"\\u{each:04x}" for each in units)
 

@@ -18,7 +18,10 @@ Names = frozenset[str]
 
 
 class FileSets:
-    """It calls `on_replaced` for files that the unit must get, and `on_undone` for files that it had since the given time."""
+    """The files of one group: installs new values, holds refused ones back, and puts the old set back.
+
+    It calls `on_replaced` for files that the unit must get, and `on_undone` for files that it had since the given time.
+    """
 
     def __init__(
         self,
@@ -256,12 +259,18 @@ class FileSets:
             self._on_replaced(changed)
 
     def may_use_old(self) -> Work[bool]:
-        """An old set that `check` has refused a moment ago is not even put in place, unless the newest fails too."""
+        """Whether there is an old set that is worth trying.
+
+        An old set that `check` has refused a moment ago is not even put in place, unless the newest fails too.
+        """
         is_refused = self._now() < self._old_is_refused_until
         return bool(self.old_set) and not (is_refused and not (yield from self.check()))
 
     def use_old(self, reason: str) -> Work[bool]:
-        """Return False if `check` has refused the old set, so that the newest is in place again."""
+        """Put the old set back, and hold the newest files back for this `reason`.
+
+        Return False if `check` has refused the old set, so that the newest is in place again.
+        """
         names, before = self.old_set, self.check_failures or {}
         self._log(f"{reason}, so the old files come back: {', '.join(sorted(names))}", is_problem=True)
         for record in map(self.records.__getitem__, names):

@@ -26,7 +26,7 @@ _OWES_ACTION = (Phase.STARTING_ONCE, Phase.WAITING, Phase.REVERTING, Phase.PAUSI
 
 class Group:
     def __init__(self, deliveries: Sequence[Delivery], state: State, environment: Environment) -> None:
-        """The group changes its records in `state`. Raises DeliveryError."""
+        """Resume from the group's records in `state`, which the group changes from now on. Raises DeliveryError."""
         self._now, self._chance, self._log = environment.now, environment.chance, environment.log
         self._actions = {each.name: each.action for each in deliveries if each.action}
         records = {each.name: state.deliveries[each.name] for each in deliveries}
@@ -162,7 +162,7 @@ class Group:
             self.record.watch = None
 
     def _apply(self, effect: Effect, reason: str) -> Work[bool]:
-        """Return whether the effect has succeeded."""
+        """Carry out an effect of the table, and return whether it has succeeded."""
         if effect is Effect.ACT:
             return (yield from self._act())
         if effect is Effect.USE_NEWEST:

@@ -19,7 +19,10 @@ class Prepare(NamedTuple):
 
 
 class Comparison(NamedTuple):
-    """`old_copy` and `new_copy` are the paths of copies of both contents, if they differ and the job has asked for copies."""
+    """The result of Prepare for one file: how the file differs from its offer.
+
+    `old_copy` and `new_copy` are the paths of copies of both contents, if they differ and the job has asked for copies.
+    """
 
     stamp: str
     difference: Literal["none", "content", "missing"] = "none"
@@ -47,7 +50,10 @@ class Restore(NamedTuple):
 
 
 class Written(NamedTuple):
-    """After a problem, any of the files may be written. `lost` are the files whose copies a boot has erased."""
+    """The result of Replace or Restore: the new stamps of the files, and what has failed.
+
+    After a problem, any of the files may be written. `lost` are the files whose copies a boot has erased.
+    """
 
     stamps: Mapping[str, str]
     problems: Mapping[str, str]
@@ -81,7 +87,7 @@ Work = Generator[Job, Any, T]
 
 
 class Environment(Protocol):
-    """Time, chance and the log."""
+    """What a group gets from outside: the clock, random numbers and the log."""
 
     def now(self) -> float:
         """Return the monotonic clock, which systemd uses too."""

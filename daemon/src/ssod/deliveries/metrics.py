@@ -40,7 +40,7 @@ def format_metrics(states: Mapping[str, DeliveryState], contact: float, expiry: 
 
 
 class MetricsWriter:
-    """It writes nothing while the directory is missing."""
+    """Keeps the metrics file current. It writes nothing while the directory is missing."""
 
     def __init__(self, plan: Plan, certificate: str, environment: Environment) -> None:
         self._plan = plan
@@ -53,7 +53,7 @@ class MetricsWriter:
         self._problem = ""
 
     def update(self, service: DeliveryService) -> None:
-        """Raises SandboxOutdated."""
+        """Write the file if a state has changed, or if the file is REFRESH_SECONDS old. Raises SandboxOutdated."""
         # This judges every delivery, so it runs only as often as the service saves its state.
         is_fresh = time.monotonic() < self._written_at + REFRESH_SECONDS
         if not self._plan.metrics_file or (is_fresh and service.saved_at == self._saved_at):
@@ -81,7 +81,10 @@ class MetricsWriter:
             self._problem = problem
 
     def _write(self, text: str) -> None:
-        """The directory may belong to the user of node_exporter, who could plant a link."""
+        """Replace the file atomically, and follow no link.
+
+        The directory may belong to the user of node_exporter, who could plant one.
+        """
         staged = self._path.with_suffix(".new")
         staged.unlink(missing_ok=True)
         with staged.open("x", encoding="utf-8") as stream:

@@ -29,7 +29,7 @@ class Offer:
 
 class OfferMaker:
     def __init__(self, deliveries: Iterable[Delivery]) -> None:
-        """Raises DeliveryError."""
+        """Parse the templates, and note which deliveries use each configuration. Raises DeliveryError."""
         self._deliveries = {each.name: each for each in deliveries}
         self._templates = {name: each.parse_template() for name, each in self._deliveries.items()}
         self.configs_of = {name: each.configs for name, each in self._templates.items()}
@@ -41,7 +41,10 @@ class OfferMaker:
         self.configs = self._users.keys()
 
     def make_offers(self, readings: Readings, changed: Collection[ConfigName]) -> dict[str, Offer | str]:
-        """For the deliveries that a change concerns. Leaves out those for which no server has answered yet."""
+        """Return an offer, or why there is none, for each delivery that uses a `changed` configuration.
+
+        It leaves out the deliveries for which no server has answered yet.
+        """
         names = {name for config in changed for name in self._users.get(config, ())}
         names |= self._credentials if names & self._credentials else set()  # they share a limit
         offers = {name: offer for name in sorted(names) if (offer := self._make_offer(name, readings))}
@@ -70,7 +73,10 @@ class OfferMaker:
         )
 
     def _refuse_large_credentials(self, offers: Mapping[str, Offer | str]) -> dict[str, str]:
-        """An instance also loads the credentials of its template."""
+        """Return a refusal for each credential that takes its unit over systemd's size limit.
+
+        An instance also loads the credentials of its template.
+        """
         sizes = {
             each: len(each.credential) + len(offer.content)
             for name, offer in offers.items()

@@ -21,7 +21,7 @@ _HEADER = struct.Struct("<IIH?")
 
 
 def keep_copy(plan: Plan, dest: str, file: PresentFile) -> str:
-    """Returns its path. Raises DeliveryError."""
+    """Save a copy of a file with its permissions, and return the path of the copy. Raises DeliveryError."""
     uid, gid, mode = file.permissions
     directory, path = Path(plan.runtime_directory if is_in_memory(dest) else plan.state_directory, "old"), ""
     try:
@@ -41,7 +41,10 @@ def keep_copy(plan: Plan, dest: str, file: PresentFile) -> str:
 
 
 def read_copy(path: str) -> PresentFile | None:
-    """None if there was no file, or if a boot has erased the copy together with the file. Raises DeliveryError."""
+    """Return the file that `keep_copy` has saved at `path`. Raises DeliveryError.
+
+    Return None if there was no file, or if a boot has erased the copy together with the file.
+    """
     if not path:
         return None
     try:

@@ -44,7 +44,7 @@ class JobRunner:
         self._writers = {each.name: FileWriter(each, plan.runtime_directory) for each in plan.deliveries}
 
     def run(self, job: Job, unit: str) -> object:
-        """Raises SandboxOutdated."""
+        """Carry out one job for the group of `unit`, and return the result that jobs.py describes. Raises SandboxOutdated."""
         match job:
             case Prepare():
                 return {name: self._compare(name, offer, needs_copies=job.needs_copies) for name, offer in job.offers.items()}
@@ -87,7 +87,10 @@ class JobRunner:
         return result
 
     def _replace(self, job: Replace) -> dict[str, str]:
-        """Write all files first, so that their renames follow each other at once."""
+        """Replace the files, and return the first problem by the name of its delivery.
+
+        All files are written first, so that their renames follow each other at once.
+        """
         name = ""
         try:
             for name, offer in job.offers.items():

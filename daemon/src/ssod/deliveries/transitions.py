@@ -40,7 +40,10 @@ class Effect(Enum):
 
 
 class Step(NamedTuple):
-    """With `when_due`, the step waits for a part of the spread, the pause, or the only second try."""
+    """One step of a row in the table: an effect, and the phase that follows if the effect succeeds.
+
+    With `when_due`, the step waits for a part of the spread, the pause, or the only second try.
+    """
 
     effect: Effect
     phase: Phase

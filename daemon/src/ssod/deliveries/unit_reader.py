@@ -34,12 +34,15 @@ def _read_entries(unit: str, *matches: str) -> list[dict[str, str]]:
 
 @functools.lru_cache(maxsize=1024)
 def _read_ends(journal: "_Journal") -> list[dict[str, str]]:
-    """They stay the same until the unit changes its state."""
+    """Return the unit's last journal entries about a start or an end. They are cached until the unit changes its state."""
     return _read_entries(journal.unit, *(f"MESSAGE_ID={each}" for each in (_STARTED, _STOPPING, _ENDED, _FAILED)))
 
 
 class _Journal(NamedTuple):
-    """Only the journal tells a unit that was stopped from one that has ended, and how long it has run."""
+    """Reads the journal of one unit.
+
+    Only the journal tells a unit that was stopped from one that has ended, and how long it has run.
+    """
 
     unit: str
     changed_at: str
@@ -61,7 +64,10 @@ class _Journal(NamedTuple):
 
 
 def read_unit(unit: str, watched_units: Collection[str] = ()) -> UnitView:
-    """systemd may no longer list a dependent that has stopped. So `watched_units` count as dependents too."""
+    """Return the state of a unit, with that of its parts and its dependents.
+
+    systemd may no longer list a dependent that has stopped. So `watched_units` count as dependents too.
+    """
     try:
         shown = _read_tied_units({unit, *watched_units})
     except DeliveryError as error:
@@ -103,7 +109,10 @@ def _follow(shown: Properties, first: Iterable[str], ties: Iterable[str]) -> set
 
 
 def list_failed_sockets(unit: str) -> list[str]:
-    """A socket fails when its service reaches the start limit. Raises DeliveryError."""
+    """Return the failed sockets that start this unit.
+
+    A socket fails when its service reaches the start limit. Raises DeliveryError.
+    """
     sockets = list_sockets(systemd.read_properties(unit, "TriggeredBy"))
     shown = systemd.read_units(sockets, "ActiveState") if sockets else {}
     return [name for name, each in shown.items() if each.get("ActiveState") == "failed"]

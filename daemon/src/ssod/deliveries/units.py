@@ -113,7 +113,10 @@ def _is_job(properties: Mapping[str, str]) -> bool:
 
 
 def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
-    """LogLevelMax= hides the jobs from the journal. But at a stop, a unit ceases to be active before its process ends."""
+    """Return the type of the unit's last job. If the journal has none, infer `start` or `stop` from the unit's timestamps.
+
+    LogLevelMax= hides the jobs from the journal. But at a stop, a unit ceases to be active before its process ends.
+    """
     events = ("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit")
     started, entered, left, exited = (_read_time(properties, each) for each in events)
     if (job := journal.read_last_job()) or not 0 < started <= min(entered, exited):

@@ -50,7 +50,10 @@ class Judge(NamedTuple):
     now: float
 
     def give_verdict(self) -> Finding:
-        """A dependent may fail for reasons of its own, so it only delays the verdict."""
+        """Return whether the unit works, together with its watched parts.
+
+        A dependent may fail for reasons of its own, so it only delays the verdict.
+        """
         finding = self._judge_with_parts()
         is_dependent_starting = any(self._judge(each).verdict is Verdict.STARTING for each in self._watched(self.unit.dependents))
         return Finding(Verdict.STARTING) if finding.verdict is Verdict.WORKING and is_dependent_starting else finding
@@ -116,7 +119,10 @@ class Judge(NamedTuple):
         return frozenset(each.name for each in (self.unit, *self.unit.parts) if each.started_at > time)
 
     def remember_unit(self) -> Watch:
-        """A dependent that a change has left broken stays in the watch, so that the status names it."""
+        """Return a new Watch with the units that work now.
+
+        A dependent that a change has left broken stays in the watch, so that the status names it.
+        """
         working = [each for each in self.unit.with_tied_units() if each.is_up and not each.is_crashing(self.now, self.settle)]
         working += (each for each in self._watched(self.unit.dependents) if self._judge(each).verdict is Verdict.BROKEN)
         names, disabled = {self.unit.name, *(each.name for each in working)}, {each.name for each in working if each.is_disabled}
@@ -161,7 +167,10 @@ class Judge(NamedTuple):
         return self.is_serving and replaced_at is not None and self.unit.started_at > replaced_at
 
     def plan_action(self, verb: Verb, replaced_at: float | None, *, is_first: bool) -> Act | None:
-        """Return None while the unit cannot take it. Only the first action for a value starts parts that had failed before."""
+        """Return the job that makes the unit load its new files, or None while the unit cannot take one.
+
+        Only the first action for a value starts parts that had failed before.
+        """
         unit, watched = self.unit, self.watch.units if self.watch else frozenset[str]()
         parts = (each for each in unit.parts if (is_first or each.name in watched) and not self._is_locked(each))
         starts = frozenset(each.name for each in parts if each.is_down or self._judge(each).verdict is Verdict.BROKEN)

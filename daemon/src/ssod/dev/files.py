@@ -29,7 +29,10 @@ MAX_SOCKET_DIRECTORY_BYTES = 90
 
 @contextmanager
 def open_directory(given: str) -> Iterator[Path]:
-    """Yields the path of ssod.toml. Without a `given` directory, all files go at the end. Raises ConfigurationRefused, OSError."""
+    """Lock the directory, prepare its certificates, configuration and database, and yield the path of ssod.toml.
+
+    Without a `given` directory, all files are removed at the end. Raises ConfigurationRefused, OSError.
+    """
     with ExitStack() as stack:
         directory = Path(given).expanduser().resolve() if given else stack.enter_context(scratch_directory("ssod-dev-"))
         stack.callback(os.close, _claim(directory))
@@ -46,7 +49,7 @@ def open_directory(given: str) -> Iterator[Path]:
 
 
 def _claim(directory: Path) -> int:
-    """Returns the descriptor that holds the lock."""
+    """Create and lock the directory, and return the descriptor that holds the lock. Refuse a directory with foreign files."""
     if not str(directory).isprintable() or set(str(directory)) & set("?%"):
         raise ConfigurationRefused(
             f"{directory} has a character that the URL of a database cannot have", next_step="name another one"
@@ -86,7 +89,10 @@ def _find_foreign_files(directory: Path) -> str:
 
 
 def _reserve_port(lock: socket.socket) -> int:
-    """Two servers that start together would find the same port free. Only one can give its `lock` the name of that port."""
+    """Return a free port for the OpenBao API, and reserve it against other development servers.
+
+    Two servers that start together would find the same port free. Only one can give its `lock` the name of that port.
+    """
     port = find_free_port(OPENBAO_PORT)
     while True:
         try:
@@ -112,7 +118,10 @@ def find_free_port(preferred: int = 0) -> int:
 def write_config(
     directory: Path, name: str, database: Path, *, sockets: Path, may_become_master: bool = True, openbao_port: int = 0
 ) -> str:
-    """The present user is the only administrator. Returns the server's address. Raises ConfigurationRefused, OSError."""
+    """Write the ssod.toml of a development server, and return the server's address.
+
+    The present user is the only administrator. Raises ConfigurationRefused, OSError.
+    """
     if (user := get_unix_user(os.geteuid())) is None:
         raise ConfigurationRefused(f"uid {os.geteuid()} has no name, so it can have no rights", next_step="add it to /etc/passwd")
     address = f"127.0.0.1:{find_free_port()}"

@@ -19,7 +19,10 @@ VARIABLES_FILE = "env"
 
 
 async def set_up(config: Config) -> None:
-    """Completes what an earlier start has left undone. Raises ConfigurationRefused, OSError."""
+    """Make the server the master, give it a master secret with a backup, and print the variables that lead to the server.
+
+    It also completes what an earlier start has left undone. Raises ConfigurationRefused, OSError.
+    """
     server, directory = config.server, Path(config.server.state_directory)
     await _request(config, "PUT", f"servers/{server.name}", {"address": server.address, "may_become_master": True})
     await _request(config, "POST", "master/activate", {})
@@ -36,7 +39,10 @@ async def set_up(config: Config) -> None:
 
 
 async def _back_up(config: Config, directory: Path) -> None:
-    """An age identity opens it, because a passphrase takes seconds."""
+    """Back up the master secret into the directory, and verify the file.
+
+    It uses an age identity, because a passphrase takes seconds.
+    """
     identity, path = pyrage.x25519.Identity.generate(), directory / BACKUP_FILE
     made = await _request(config, "POST", "secret/backup", {"recipients": [str(identity.to_public())]})
     write_atomically(directory / IDENTITY_FILE, f"{identity}\n".encode())

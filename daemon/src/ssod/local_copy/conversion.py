@@ -60,7 +60,7 @@ def convert_earlier_file(path: Path, environment: str, server: str) -> bool:
 
 
 def is_disk_error(error: BaseException) -> bool:
-    """Whether the file itself is still good."""
+    """Whether the error comes from the disk or from a lock, so that the file itself is still good."""
     code = getattr(error, "sqlite_errorcode", 0)
     codes = {sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_BUSY}
     return isinstance(error, OSError) or (code & 0xFF in codes and code != sqlite3.SQLITE_READONLY_DBMOVED)
@@ -110,7 +110,7 @@ def _list_ahead(connection: sqlite3.Connection) -> set[RowId]:
 
 
 def _convert_notes(connection: sqlite3.Connection) -> dict[RowId, RowState]:
-    """Returns the rows that format 1 has set aside."""
+    """Fill the new table of notes from that of format 1, and return the rows that format 1 has set aside."""
     query = "SELECT name, first, second, state, kept, kept_at FROM earlier.copy_note WHERE kept IS NOT NULL"
     kept = [
         (_row_id(name, first, second), state, decode_row(SIGNED_TABLES[name], row), stamp)

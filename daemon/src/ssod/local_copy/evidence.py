@@ -77,7 +77,7 @@ def read_deletions(connection: Connection, table: SignedTable, rows: Sequence[Ro
 def find_evidence(
     connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known], found: Mapping[RowId, Found]
 ) -> dict[RowId, Found]:
-    """Completes `found` for the rows whose known states differ from the database's."""
+    """Add to `found` what the history says about each known state that differs from the database's row. Return only these rows."""
     differing = {}
     for row, each in known.items():
         current = found[row].current
@@ -106,7 +106,10 @@ def _is_recorded(state: RowState, records: Sequence[ChangeRecord]) -> bool:
 
 
 def _search_history(connection: SigningConnection, row: RowId, states: Sequence[RowState], found: Found) -> Found:
-    """For states without a record: it may have expired, or a write-back or a wrong clock has given it another one."""
+    """Add to `found` other signs that the database has gone on from these states, which have no record in the history.
+
+    The record may have expired, or a write-back or a wrong clock may have given the state another one.
+    """
     records = select(t.history).filter_by(application=row.key[0], kind=row.table, name=row.key[-1]).where(_H.replaced.is_not(None))
     oldest = connection.execute(records.order_by(_H.version, _H.at).limit(1)).first()
     if oldest is None:

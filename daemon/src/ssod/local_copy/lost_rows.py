@@ -57,12 +57,12 @@ class LiveLostRows(LostRows):
                 self._recent[row] = state
 
     def list_news(self) -> tuple[dict[RowId, RowState], set[RowId]]:
-        """For the follower: the states in the memory, and the rows whose loss the file does not have."""
+        """Return what the follower must still save: the states in the memory, and the rows whose loss the file does not have."""
         with self._lock:
             return dict(self._recent), set(self._unnoticed)
 
     def forget(self, recent: Mapping[RowId, RowState], unnoticed: Collection[RowId]) -> None:
-        """Call this when the file has the result of `list_news`."""
+        """Drop the result of `list_news` from the memory. Call this when the file has that result."""
         with self._lock:
             self._recent = {row: each for row, each in self._recent.items() if each is not recent.get(row)}
             self._unnoticed.difference_update(unnoticed)
@@ -109,7 +109,7 @@ class LiveLostRows(LostRows):
 
 
 class StoredLostRows(LostRows):
-    """For reads from the file, while the database is lost."""
+    """Finds the lost rows in the file alone. It serves the reads from the file while the database is lost."""
 
     def __init__(self, file: CopyFile) -> None:
         self._file = file

@@ -34,8 +34,10 @@ from ssod.history.repository import read_old_definition
 
 
 class DefinitionChange(NamedTuple):
-    """`stamp` is None if `after` needs a new signature. `old` is the stored row, and `deleting` the data that it loses.
-    `author` has made the change.
+    """The plan for writing back one application's definition.
+
+    `stamp` is None if `after` needs a new signature. `old` is the stored row, and `deleting` the data that it loses. `author` has
+    made the change.
     """
 
     after: Application
@@ -48,7 +50,7 @@ class DefinitionChange(NamedTuple):
 
 
 def plan_definition(connection: SigningConnection, state: RowState) -> DefinitionChange | str:
-    """Or why it cannot come back."""
+    """Plan how to write back this lost definition, or return a text that says why it cannot come back."""
     assert state.row is not None  # noqa: S101  for the type checker
     signer, columns = connection.signer, state.row.columns
     rest = without_withdrawn_rights(columns, signer.inspect(APPLICATIONS, columns).withdrawn)
@@ -82,8 +84,10 @@ def plan_definition(connection: SigningConnection, state: RowState) -> Definitio
 def write_definition(
     connection: SigningConnection, change: DefinitionChange, author: Author, cursor: DeletionCursor
 ) -> DeletionCursor | None:
-    """If there is much data to move, this only moves a part, and returns where to continue. Nothing marks that data, because a
-    mark would sign the stored row anew, and make it the newest.
+    """Write the definition, move the data that it cannot have into the history, and return None when that is complete.
+
+    If there is much data to move, this only moves a part, and returns where to continue. Nothing marks that data, because a mark
+    would sign the stored row anew, and make it the newest.
     """
     after, before, old = change.after, change.before, change.old
     is_same = old is not None and (old["created_at"] or 0) == after.created_at
@@ -114,7 +118,7 @@ def write_definition(
 
 
 def _find_earlier_version(connection: SigningConnection, application: Application) -> int | None:
-    """If the history has this application, it comes back as the same owner of that history."""
+    """Return the last version of this application in the history, or None. With one, it comes back as the owner of that history."""
     old, name = t.old_version.c, application.name
     versions = select(old.version).filter_by(application=name, kind="application", name=name).order_by(old.version.desc())
     for version in connection.scalars(versions).all():

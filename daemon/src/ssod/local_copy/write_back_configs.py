@@ -36,7 +36,10 @@ def write_configs(
     owners: Mapping[str, Application],
     author: Author,
 ) -> None:
-    """`stored` is what the database has of each row. `author` runs the repair."""
+    """Write the planned states of these configurations into the database, and remove the fields that no longer exist.
+
+    `stored` is what the database has of each row. `author` runs the repair.
+    """
     newest = read_newest_versions(connection, "config", [(row.key[0], row.key[1]) for row in plans])
     for steps in itertools.zip_longest(*(plan.steps for plan in plans.values())):  # a statement changes a row only once
         states = {row: state for row, state in zip(plans, steps, strict=True) if state is not None}
@@ -80,7 +83,10 @@ def _entry_write(connection: SigningConnection, row: RowId, state: RowState, low
 
 
 def _fit_pending_value(connection: SigningConnection, application: Application, name: str, author: Author) -> None:
-    """NAME may have another number now, or may be the result of activating NAME.next."""
+    """Bring the pending value NAME.next into line with NAME after a write-back.
+
+    If NAME is the result of activating it, it is deleted. If NAME has another number now, its base is adjusted.
+    """
     entries = read_entries(connection, "config", application.name, [name, name + PENDING_SUFFIX])
     current, staged = entries.get(name), entries.get(name + PENDING_SUFFIX)
     if current is None or staged is None or (pending := (notes := parse_notes(staged.row["notes"])).pending) is None:
@@ -96,7 +102,10 @@ def _fit_pending_value(connection: SigningConnection, application: Application, 
 
 
 def destroy_again(connection: SigningConnection, row: RowId, author: Author | None) -> list[int]:
-    """Returns the versions. Without `author`, this only finds them. The current version stays if somebody has accepted it."""
+    """Destroy the versions that somebody had destroyed and a restore has brought back, and return their numbers.
+
+    Without `author`, this only finds them. The current version stays if somebody has accepted it.
+    """
     connection.signer.copy_rows({})
     decisions, entry = connection.signer.decisions, Entry(row.key[0], "config", row.key[1])
     application = next(iter(read_applications(connection, [entry.application])), None)

@@ -30,7 +30,10 @@ class NewerDatabaseStore:
         self._lock = asyncio.Lock()
 
     def load(self, own_key: str) -> None:
-        """Call this before the first use of the database. A server that was added again has a new key. This function blocks."""
+        """Read the saved refusal, and apply it to the database. Call this before the first use of the database. It blocks.
+
+        A refusal that names another key is ignored, because a server that was added again has a new key.
+        """
         try:
             self._saved = msgspec.json.decode(self._path.read_bytes(), type=_File).newer
         except FileNotFoundError:
@@ -42,7 +45,10 @@ class NewerDatabaseStore:
             self._database.refuse_if_older(self._saved)
 
     async def save(self) -> None:
-        """Call this regularly, and before ssod stops. After a failure, the next call tries again."""
+        """Write the present refusal to the file, or remove the file if there is none.
+
+        Call this regularly, and before ssod stops. After a failure, the next call tries again.
+        """
         async with self._lock:
             if (newer := self._database.newer) == self._saved:
                 return

@@ -12,7 +12,7 @@ _REMOVER = 'trap "" HUP INT TERM; read -r _; rm -rf "$1"'
 
 @contextmanager
 def scratch_directory(prefix: str, parent: str | None = None) -> Iterator[Path]:
-    """Raises OSError."""
+    """Yield a new private directory. A second process removes it when the context or this process ends. Raises OSError."""
     directory = tempfile.mkdtemp(prefix=prefix, dir=parent)
     command = ["/bin/sh", "-c", _REMOVER, "sh", directory]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, start_new_session=True):  # noqa: S603  a fixed script

@@ -21,7 +21,10 @@ _HEADER_LINES_AFTER_A_MISTAKE = 3
 
 
 def merge_values(base: Values, ours: Values, theirs: Values) -> tuple[list[tuple[str, str]], list[str]]:
-    """The lines after both changes, and what the person must know. A field that both have changed is there twice."""
+    """Merge two edits of `base`.
+
+    Return the merged lines, and notes for the person. A field that both have changed is there twice.
+    """
     lines, notes = [], []
     for field in {**ours, **theirs}:
         old, our, their = base.get(field), ours.get(field), theirs.get(field)
@@ -37,7 +40,7 @@ def merge_values(base: Values, ours: Values, theirs: Values) -> tuple[list[tuple
 
 
 class ConfigEdit:
-    """`write` sends the body of a PUT."""
+    """One session of `ssoctl config edit` for one configuration. `write` sends the body of a PUT."""
 
     def __init__(
         self, client: SsodClient, application: str, name: str, write: Callable[[dict[str, object]], ConfigWritten]
@@ -49,7 +52,10 @@ class ConfigEdit:
         self._version, self._stored = self._read()
 
     def run(self) -> ConfigWritten | None:
-        """None if the person has changed nothing."""
+        """Open the editor until the server accepts the values, and return its answer.
+
+        Return None if the person has changed nothing.
+        """
         # Nobody should type in vain: without the right to write, or over values of which the database has lost newer ones.
         self._client.preview_change("PUT", self._path, {"properties": self._stored, "if_version": self._version}, ConfigWritten)
         body, notes, has_failed = write_values(self._stored.items()).encode(), list[str](), False
@@ -115,7 +121,10 @@ class _Conflict(Exception):
 
 
 def _ask_for_another_round(error: CliError) -> None:
-    """The same text has failed twice. An editor that is a script would go on for ever."""
+    """Ask whether to open the editor again after the same text has failed twice, and raise CliError if not.
+
+    Without a terminal, it raises at once, because an editor that is a script would go on for ever.
+    """
     if not is_output_on_terminal():
         raise error
     print_error(error)

@@ -23,7 +23,7 @@ class Editor:
         self._command = os.environ.get("EDITOR") or os.environ.get("VISUAL") or "vi"
 
     def edit(self, content: bytes) -> bytes:
-        """Returns what the person has saved. Raises CliError if the editor fails."""
+        """Open `content` in the person's editor, and return what was saved. Raises CliError if the editor fails."""
         try:
             self._path.touch(0o600)
             self._path.write_bytes(content)
@@ -48,7 +48,10 @@ class Editor:
 
 @contextmanager
 def open_editor(file_name: str) -> Iterator[Editor]:
-    """The editor's own swap and backup files usually go beside the file, and so are removed with it."""
+    """Yield an Editor whose file is in a private directory, in memory if possible, and remove the directory afterwards.
+
+    The editor's own swap and backup files usually go beside the file, and so are removed with it.
+    """
     with ExitStack() as stack:
         for parent in filter(None, (os.environ.get("XDG_RUNTIME_DIR"), "/dev/shm")):  # noqa: S108  a private directory below it
             with suppress(OSError):

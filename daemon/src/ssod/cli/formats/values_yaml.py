@@ -39,7 +39,10 @@ def _write_value(value: str) -> str:
 
 
 def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict[str, str]:
-    """A `trusted` value may look like a mistake, because it is stored so. Raises InputLineError."""
+    """Parse the edited YAML into fields and values, and refuse what YAML would silently change. Raises InputLineError.
+
+    A `trusted` value may look like a mistake, because it is stored so.
+    """
     values: dict[str, str] = {}
     known = set(trusted)
     _refuse_missing_space(content)
@@ -62,7 +65,7 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
 
 
 def _refuse_missing_space(content: bytes) -> None:
-    """YAML would report this mistake in another line, or not name it."""
+    """Raise InputLineError for `FIELD:VALUE` without a space. YAML would report this mistake in another line, or not name it."""
     if match := _MISSING_SPACE.search(content):
         raise InputLineError(content.count(b"\n", 0, match.start()) + 1, "write FIELD: VALUE, with a space after the colon")
 

@@ -21,7 +21,7 @@ class Obstacle(msgspec.Struct, frozen=True):
 
 
 def read_cluster_obstacles(session: CliSession, server: ThisServer) -> list[Obstacle]:
-    """Empty unless the server is a member, and is the one of this host."""
+    """Return what would prevent a failover. The list is empty unless the server is a cluster member, and runs on this host."""
     is_local = isinstance(session.transport, SocketTransport) and session.socket == Path(DEFAULT_SOCKET)
     return (
         ask_cluster_check(CLUSTER_CHECK_SOCKET) if is_local and server.managed_by == "cluster" and server.may_become_master else []
@@ -40,5 +40,5 @@ def ask_cluster_check(path: str) -> list[Obstacle]:
 
 
 def lacks_quorum(obstacles: Sequence[Obstacle]) -> bool:
-    """Then the cluster has stopped its database, so nobody must be sent to restore it."""
+    """Whether the cluster has no quorum. Then the cluster has stopped its database, so nobody must be sent to restore it."""
     return any(each.kind == "quorum" for each in obstacles)

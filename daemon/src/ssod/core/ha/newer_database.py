@@ -30,7 +30,10 @@ class PeerEpoch(msgspec.Struct, frozen=True, order=True):
 
 
 def find_highest_epoch(answers: Collection[PeerEpoch], known: PeerEpoch | None) -> PeerEpoch | None:
-    """`known` is the last result. Only its own server takes it back, because the others may use the outdated database too."""
+    """Return the highest epoch that another server has reported, in these answers or earlier.
+
+    `known` is the last result. Only its own server takes it back, because the others may use the outdated database too.
+    """
     if known is None or any(each.server == known.server for each in answers):
         return max(answers, default=None)
     return max([known, *answers])

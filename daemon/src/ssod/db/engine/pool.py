@@ -30,14 +30,20 @@ _USES_RESERVE = ContextVar("uses_reserve", default=False)
 
 
 def leave_login_if_pool_has_connection() -> None:
-    """Call this while waiting for a login. If another thread has returned its connection, the caller of the pool gets that one."""
+    """Stop waiting for a login if another thread has returned its connection, so that the caller of the pool gets that one.
+
+    Call this while waiting for a login.
+    """
     pool = _ASKED_POOL.get()
     if pool is not None and pool.has_free_connection():
         raise _ConnectionIsFree
 
 
 class ConnectionPool(QueuePool):
-    """Its `pool_size` must be WRITING_CONNECTIONS."""
+    """A QueuePool that closes spare connections, and reserves one for the master's lease.
+
+    `pool_size` must be WRITING_CONNECTIONS.
+    """
 
     _writes_until = float("-inf")
     _most_in_use = 0
@@ -50,8 +56,10 @@ class ConnectionPool(QueuePool):
 
     @contextmanager
     def using_reserve(self, *, keeps: bool) -> Iterator[None]:
-        """The master keeps one connection for its lease, because writers may occupy all others, and a login may be slow. In this
-        context, the present thread uses that one. With `keeps`, there is one for the next MASTER_LEASE_SECONDS.
+        """Let the present thread use the reserved connection inside this context.
+
+        The master keeps one connection for its lease, because writers may occupy all others, and a login may be slow. With `keeps`,
+        the pool reserves one for the next MASTER_LEASE_SECONDS.
         """
         if keeps:
             self._reserves_until = time.monotonic() + MASTER_LEASE_SECONDS
@@ -90,7 +98,7 @@ class ConnectionPool(QueuePool):
         return record.dbapi_connection, record.info
 
     def close_idle_connections(self, since: float) -> None:
-        """Close them, unless one has come back after this time of the monotonic clock. Then the database still answers."""
+        """Close the idle connections, unless one has come back after `since` (monotonic clock). Then the database still answers."""
         if self._returned_at < since:
             self._release_reserve()
             self._close_all_but(0)
@@ -104,7 +112,10 @@ class ConnectionPool(QueuePool):
         self._writes_until = time.monotonic() + WRITING_SECONDS
 
     def close_spare_connections(self) -> None:
-        """Call this every WRITING_SECONDS. It keeps as many as were in use at once since the last call. It does not block."""
+        """Close the idle connections that are no longer needed. Call this every WRITING_SECONDS. It does not block.
+
+        While the server writes, it keeps as many as were in use at once since the last call, and otherwise IDLE_CONNECTIONS.
+        """
         if time.monotonic() >= self._reserves_until:
             self._release_reserve()
         needed, self._most_in_use = self._most_in_use, 0

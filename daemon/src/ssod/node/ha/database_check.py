@@ -22,7 +22,10 @@ SERVERS_PER_CHECK = 4
 
 
 class DatabaseCheck:
-    """Each check returns whether its result has changed. The caller must then read the database again."""
+    """Checks whether the other servers use a newer database than this server.
+
+    Each check returns whether its result has changed. The caller must then read the database again.
+    """
 
     def __init__(
         self, node: Node, database: Database, executor: BlockingExecutor, peers: Peers, followers: FollowerTracker
@@ -36,25 +39,37 @@ class DatabaseCheck:
         self._checked_epochs: tuple[int, int] | None = None
 
     async def check_new_rollback(self) -> bool:
-        """Call this after each read of the database. What looks like a rollback may be an outdated database."""
+        """Ask some servers if a new rollback has appeared, because it may be an outdated database instead.
+
+        Call this after each read of the database.
+        """
         state = self._node.state
         epochs = None if state.older_epoch is None else (state.older_epoch, state.epoch)
         is_new, self._checked_epochs = epochs not in {None, self._checked_epochs}, epochs
         return is_new and await self._check(self._take_turn(self._node.view.enrolled))
 
     async def check_before_activation(self) -> bool:
-        """A master of the outdated database would begin a higher epoch, and so stop all other servers."""
+        """Ask all servers before this one becomes the master of a database that looks rolled back.
+
+        A master of the outdated database would begin a higher epoch, and so stop all other servers.
+        """
         return self._node.state.older_epoch is not None and await self._check(self._node.view.enrolled)
 
     async def check_if_outdated(self) -> bool:
-        """The other server may have come back to this database, or somebody may have undone the removal."""
+        """Check again whether a refusal of this database still holds.
+
+        The other server may have come back to this database, or somebody may have undone the removal.
+        """
         known = self._database.newer
         if known is not None and known.revoked_key and self._node.ledger.has_cancelled_revocation(known.revoked_key):
             return self._apply([PeerEpoch(0, known.server, known.address)])
         return known is not None and await self._check(())
 
     async def check_if_in_doubt(self) -> bool:
-        """Call this regularly. Nobody tells a server that has missed a restore, but it lacks its master or its followers."""
+        """Ask some servers if this one lacks its master or its followers. Call this regularly.
+
+        Nobody tells a server that has missed a restore, so this lack is the only sign.
+        """
         node, view = self._node, self._node.view
         if self._database.is_outdated or view.environment is None or node.state.server not in view.enrolled:
             return await self.check_if_outdated()
@@ -69,7 +84,7 @@ class DatabaseCheck:
         return chosen
 
     def note_refusal(self, server: ServerRecord) -> None:
-        """Call this if a server has refused this one as revoked."""
+        """Note that `server` has refused this server as revoked, which may mean that this database is outdated."""
         if self._node.view.environment is not None:
             self._apply([self._explain_refusal(server)])
 
@@ -86,7 +101,10 @@ class DatabaseCheck:
         return self._apply(answers)
 
     async def _ask_again(self, servers: Iterable[ServerRecord]) -> list[PeerEpoch]:
-        """Those that are still ahead after a read of this database. A failover may have lost the epoch, and the server with it."""
+        """Read this database, ask the servers again, and return the answers that are still ahead of the database.
+
+        A failover may have lost the epoch, and the server with it.
+        """
         try:
             own = await self._read_environment()
         except DatabaseUnavailable:
@@ -97,7 +115,10 @@ class DatabaseCheck:
         return [each for each in await asyncio.gather(*map(self._ask, servers)) if each is not None]
 
     def _apply(self, answers: Iterable[PeerEpoch | None]) -> bool:
-        """The next transaction compares the epochs, so a promotion between two reads causes no refusal."""
+        """Tell the database the highest epoch of the other servers, and return whether that has changed.
+
+        The next transaction compares the epochs, so a promotion between two reads causes no refusal.
+        """
         known = self._database.newer
         highest = find_highest_epoch([each for each in answers if each is not None], known)
         if highest is None or highest == known:
@@ -116,7 +137,10 @@ class DatabaseCheck:
         return PeerEpoch(answer.epoch, server.name, server.address) if answer.environment == self._node.environment_id else None
 
     def _explain_refusal(self, server: ServerRecord) -> PeerEpoch | None:
-        """None if this server knows of the revocation, or the other one may only have missed its cancellation."""
+        """Turn a server's refusal of this server's key into an answer that marks this database as outdated.
+
+        Return None if this server knows of the revocation, or if the other one may only have missed its cancellation.
+        """
         certificate = self._node.certificate
         if certificate.removal_message is not None or self._node.ledger.has_cancelled_revocation(certificate.key):
             return None
