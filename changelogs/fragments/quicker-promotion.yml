@@ -14,7 +14,7 @@ minor_changes:
   - server role - the control node builds ``ssod`` with flit_core, in a fraction of the time that setuptools took.
   - >-
     config lookup - without terms, it only loads its code and its key. A first task that does so makes all later lookups quicker
-    (docs/guide/move-from-ansible-vault.md).
+    (docs/guide/lookups.md).
   - ssod - no longer reads its own writes back from the database.
 bugfixes:
   - import_variables.yml - the time to look for unused values no longer grows with the square of the hosts.

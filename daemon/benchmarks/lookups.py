@@ -31,7 +31,7 @@ PLAYS = {
     ],
     "five tasks that only check one secret each": [{"ansible.builtin.assert": {"that": f"{name} == '{name}'"}} for name in NAMES],
 }
-# The first task that docs/guide/move-from-ansible-vault.md recommends.
+# The first task that docs/guide/lookups.md recommends.
 PRELOAD = {"name": "Load{{ query('holdfast.sso.config') | join }}", "ansible.builtin.debug": {"verbosity": 9}, "run_once": True}
 
 

@@ -182,7 +182,7 @@ def _socket_client(path: str, variables: t.Mapping[str, t.Any]) -> SsodClient:
             "ssod-unreachable",
             f"lookups run on this control node, which has no certificate for the SSO servers, and there is no socket {path}",
             "run `ansible-playbook holdfast.sso.issue_certificate -i INVENTORY -e sso_program=ansible.example.com` once, and set the variable"
-            " `sso_lookup_certificate: ansible.example.com` (docs/guide/move-from-ansible-vault.md)",
+            " `sso_lookup_certificate: ansible.example.com` (docs/guide/lookups.md)",
         )
     return SsodClient(path)
 

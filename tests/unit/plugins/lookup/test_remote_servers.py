@@ -206,7 +206,7 @@ def test_lookup_finds_the_servers_when_it_is_read_through_hostvars(site: Site) -
 @pytest.mark.medium
 def test_first_task_of_the_guide_keeps_the_key_and_no_value(site: Site) -> None:
     site.add_server("m1", 200)
-    guide = (PROJECT / "docs/guide/move-from-ansible-vault.md").read_text(encoding="utf-8")
+    guide = (PROJECT / "docs/guide/lookups.md").read_text(encoding="utf-8")
     (first,) = yaml.safe_load(guide.partition("Begin such a play with this task:\n\n```yaml")[2].partition("```")[0])
     # Only a key that the main process has loaded can work after this.
     damage = {"copy": {"content": "no key", "dest": f"{site.root}/client.key"}, "vars": {"ansible_connection": "local"}}
