@@ -67,6 +67,14 @@ def test_only_public_modules_and_lookups_have_a_generated_page() -> None:
     assert [title for title in titles if not re.match(r"holdfast\.sso\.[a-z]\w* (module|lookup) -- (?!Internal)", title)] == []
 
 
+def test_reference_lists_every_public_playbook() -> None:
+    """Only the event listener and rotate_ca.yml run the two internal playbooks."""
+    public = {path.stem for path in PROJECT.glob("playbooks/*.yml")} - {"answer_lost_master", "rotate_ca_step"}
+    table = read_prose(PROJECT / "docs/reference/playbooks.md").partition("| playbook |")[2].partition("\n\n")[0]
+    first_column = "".join(row.split("|")[1] for row in table.splitlines()[2:])
+    assert set(re.findall(r"`(\w+)[^`]*`", first_column)) == public
+
+
 def test_index_lists_every_page() -> None:
     """Runbooks and generated pages have an index of their own, and ADRs are listed as a folder."""
     pages = {str(page.relative_to(PROJECT / "docs")) for page in PROJECT.glob("docs/*/*.md") if page.parent.name != "runbooks"}
