@@ -17,9 +17,9 @@ def describe_database_error(error: Exception) -> str:
 
 _WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
 _FULL_DATABASE_ADVICE = {
-    "too many c": "let the database accept more connections (docs/operations/scaling.md)",
+    "too many c": "let the database accept more connections (docs/operations/requirements.md)",
     "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
-    "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
+    "connection slots are reserved": "let the database accept more connections (docs/operations/requirements.md)",
 }
 # What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
 # connection could be made, there is no SQLSTATE.
