@@ -74,7 +74,7 @@ _masking() {
 _unpinned() {
   local python
   python=$(_conda_python 3.14)
-  { cat requirements/*.in; sed -n '/^dependencies = /,/^]/s/^  "\(.*\)",$/\1/p' daemon/pyproject.toml; } |
+  { cat requirements/{dev,run}.in; sed -n '/^dependencies = /,/^]/s/^  "\(.*\)",$/\1/p' daemon/pyproject.toml; } |
     sed -E '/^-r /d; s/^(ansible|ansible-core|ansible-lint|molecule|cryptography)==.*/\1/' >"$RUN/unpinned.in"
   uv venv -q --seed --python "${python#* }" "$RUN/unpinned"
   # Without the override, the package `ansible` would hold back a new ansible-core for some weeks.
@@ -150,7 +150,7 @@ _mypy() { (cd daemon && mypy); }
 _lint() {
   local python
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
-  shellcheck -x scripts/reference scripts/demo scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
+  shellcheck -x scripts/reference scripts/demo scripts/docs scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
   shellcheck -e SC1091 roles/cluster_master/files/sso-master  # it sources a file that exists only on cluster hosts
   shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database roles/server/files/install-ssod
   _ruff
@@ -162,6 +162,12 @@ _lint() {
     antsibull-docs lint-collection-docs --plugin-docs .)
   scripts/reference --check
   antsibull-changelog lint
+}
+
+# mypy runs here and not in _lint, because only the environment of scripts/docs has all packages of the site.
+_docs() {
+  scripts/docs
+  mypy --strict --python-executable .venv-docs/bin/python scripts/site
 }
 
 # Check the tarball of the last commit, as Automation Hub does, with the oldest and the newest Ansible.

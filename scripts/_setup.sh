@@ -1,4 +1,4 @@
-# The preparations of scripts/demo and scripts/test, which source this file. Each slow step prints its duration.
+# The preparations of scripts/demo, scripts/docs and scripts/test, which source this file. Each slow step prints its duration.
 # shellcheck shell=bash
 
 set -euo pipefail
@@ -91,16 +91,16 @@ interpreters() {
   done
 }
 
-# virtual_environment VERSION PATH LOCK...: create or update .venv-VERSION from the lock files, and set VENV to it.
+# virtual_environment NAME PYTHON LOCK...: create or update .venv-NAME from the lock files, and set VENV to it.
 virtual_environment() {
-  local version=$1 python=$2 wanted
+  local name=$1 python=$2 wanted
   shift 2
-  VENV=$PROJECT/.venv-$version
+  VENV=$PROJECT/.venv-$name
   export VENV
   wanted=$(cat "$@" | sha256sum | cut -d' ' -f1)
   [ -x "$VENV/bin/python" ] || "$python" -m venv "$VENV"
   [ "$(cat "$VENV/.holdfast-lock" 2>/dev/null)" = "$wanted" ] && return 0
-  step "install the locked Python packages for Python $version" _fill "$wanted" "$@"
+  step "install the locked Python packages into .venv-$name" _fill "$wanted" "$@"
 }
 
 _fill() {
