@@ -17,11 +17,17 @@ from support import runbooks
 
 PAGES = sorted(path.stem for path in runbooks.DIRECTORY.glob("*.md") if path.stem != "README")
 # The programs that a command can begin with.
-PROGRAMS = re.compile(r"ansible-playbook|ssoctl|systemctl|journalctl|crm_\w+|stonith_admin|corosync-\w+|attrd_updater|sed|mv|rm|grep|pg_\w+|df|runuser|/usr/")
+PROGRAMS = re.compile(
+    r"ansible-playbook|ssoctl|systemctl|journalctl|crm_\w+|stonith_admin|corosync-\w+|attrd_updater|sed|mv|rm|grep|pg_\w+|df|runuser|/usr/"
+    r"|mkdir|cd|cat|kill|openssl|/opt/ssod/"
+)
+HERE_DOCUMENT = re.compile(r"<<END$.*?^END$", re.MULTILINE | re.DOTALL)
+# These pages need no hosts, so a test of the daemon runs them.
+DAEMON_TESTS = {"restore-one-application": "daemon/tests/processes/test_restore_one_application.py"}
 
 
 def commands(page: str) -> list[str]:
-    return [command for block in runbooks.command_blocks(page) for command in block.commands]
+    return [command for block in runbooks.command_blocks(page) for command in HERE_DOCUMENT.sub("", block.text).splitlines() if command.strip()]
 
 
 def test_every_runbook_is_in_the_list_of_all_pages() -> None:
@@ -33,7 +39,8 @@ def test_every_runbook_is_run_by_a_scenario() -> None:
     """`with runbook(PAGE)` fails unless the test runs every block of the page."""
     paths = [*PROJECT.glob("molecule/*/tests/test_runbooks.py"), PROJECT / "molecule/shared/support/members.py"]
     sources = "".join(path.read_text() for path in paths)
-    assert sorted(set(re.findall(r'(?:with|,)\s+runbook\("([a-z-]+)"', sources))) == PAGES
+    assert sorted(set(re.findall(r'(?:with|,)\s+runbook\("([a-z-]+)"', sources)) | set(DAEMON_TESTS)) == PAGES
+    assert all(f'"{page}.md"' in (PROJECT / test).read_text() for page, test in DAEMON_TESTS.items())
 
 
 @pytest.mark.parametrize("page", PAGES)
