@@ -76,7 +76,7 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that neither `scripts/test ci` nor `package` runs in full.
-        scenario: [acme, clients, cluster, cluster_members, database_pair, distributions, hosts, interrupted, interrupted_member,
+        scenario: [acme, clients, cluster, cluster_members, database_pair, distributions, hosts, installation, interrupted, interrupted_member,
                    lost_database, monitoring, patroni, restore,
                    runner, servers, snapshots, standby_promotion, store, upgrade]
     steps:
