@@ -1,5 +1,5 @@
 """Reads and writes the sealed copy: the keyring in an encrypted file on this host's disk. The file contains the name of the sealing
-key that decrypts it. docs/operations/sealing.md describes the format.
+key that decrypts it. docs/reference/formats.md describes the format.
 """
 
 import threading
