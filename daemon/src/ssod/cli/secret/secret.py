@@ -124,7 +124,7 @@ def restore(  # noqa: PLR0913  the parameters are the flags
         return
     restored = response.document
     if restored.changed:
-        echo(f"the keyring {'would be' if dry_run else 'is'} restored: current key id {restored.current_key_id}")
+        echo(f"the keyring {'would be' if dry_run else 'is'} restored: the backup has key id {restored.current_key_id}")
     else:
-        echo(f"this server already has all of these secrets: current key id {restored.current_key_id}")
+        echo(f"this server already has all of these secrets: the backup has key id {restored.current_key_id}")
     echo(f"  key ids:  {', '.join(restored.key_ids)}")
