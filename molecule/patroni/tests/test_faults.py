@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from support.environment import Environment
@@ -86,6 +87,27 @@ def test_lost_value_is_served_until_somebody_decides(_run: int, route: str, env:
     wait_for(lambda: read_everywhere(env) == {password}, "all servers follow the decision")
     env.wait_until_healthy()
     patroni.restore()
+
+
+@pytest.mark.parametrize("route", ["direct"], indirect=True)
+def test_synchronous_mode_loses_no_acknowledged_write(
+    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
+) -> None:
+    """The replica stops receiving before the power cut. Without this mode, the writes of that time are acknowledged and lost."""
+    with patroni.synchronous_mode():
+        env.api("s1", "PUT", CONFIG, {"properties": {"password": "replicated"}})
+        recording = probes.record()
+        patroni.stop_replication()
+        with ThreadPoolExecutor() as pool:
+            write = pool.submit(env.request, "s1", "PUT", CONFIG, {"properties": {"password": "not replicated"}})
+            wait_for(patroni.has_waiting_commit, "a commit waits for the replica")
+            promoted = patroni.cut_power()
+        assert write.result()[0] == 503
+        requests = judge(f"synchronous_power_cut_{route}", env, recording, report, promoted)
+        assert count_lost_values(env, requests, "s1") == 0
+        assert read_everywhere(env) == {"replicated"}
+        assert [env.status(host).get("rollback") for host in env.servers] == [None] * len(env.servers)
+        patroni.restore()
 
 
 @pytest.mark.parametrize("route", ["pgbouncer"], indirect=True)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from .environment import Environment
 from .waiting import wait_for
@@ -29,7 +31,7 @@ class Patroni:
         def members() -> list[str] | None:
             answer = self.env.ssh(self._hosts[0], "python3 -I -S", stdin=READ_CLUSTER, check=False)
             found = {(each["role"], each["state"]): each["name"] for each in json.loads(answer or "{}").get("members", [])}
-            hosts = [found.get(("leader", "running"), ""), found.get(("replica", "streaming"), "")]
+            hosts = [found.get(("leader", "running"), ""), found.get(("replica", "streaming")) or found.get(("sync_standby", "streaming"), "")]
             is_streaming = all(hosts) and self.env.sql(hosts[0], "SELECT state FROM pg_stat_replication", check=False) == "streaming"
             return hosts if is_streaming else None
 
@@ -43,6 +45,22 @@ class Patroni:
         # PgBouncer uses the unix socket, which has no address.
         is_local = self.env.sql(self.primary, "SELECT bool_and(client_addr IS NULL) FROM pg_stat_activity WHERE usename = 'holdfast'")
         assert is_local == ("t" if route == "pgbouncer" else "f")
+
+    @contextmanager
+    def synchronous_mode(self) -> Iterator[None]:
+        """Inside this context, a commit waits for the replica."""
+        self._set_synchronous_mode("true", "sync")
+        yield
+        self._set_synchronous_mode("false", "async")
+
+    def _set_synchronous_mode(self, value: str, state: str) -> None:
+        self.env.ssh(self.primary, f"{PATRONICTL} edit-config --force --set synchronous_mode={value}")
+        wait_for(lambda: self.env.sql(self.primary, "SELECT sync_state FROM pg_stat_replication") == state, f"the replication is {state}")
+        role = "Sync Standby" if state == "sync" else "Replica"
+        wait_for(lambda: role in self.env.ssh(self.primary, f"{PATRONICTL} list"), f"Patroni has recorded the {role}")
+
+    def has_waiting_commit(self) -> bool:
+        return self.env.sql(self.primary, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") != "0"
 
     def stop_replication(self) -> None:
         """The replica gets all earlier commits, and no later ones, until the primary loses its power."""
