@@ -17,5 +17,7 @@ minor_changes:
     (docs/guide/lookups.md).
   - ssod - no longer reads its own writes back from the database.
 bugfixes:
+  - promote_master.yml - the report says if the database has lost values. The role names the candidates if ``sso_new_master`` is misspelled.
+  - ssoctl secret restore - no longer calls the key of an older backup the current one.
   - import_variables.yml - the time to look for unused values no longer grows with the square of the hosts.
   - ssoctl config edit - names the line in which the space after a colon is missing.

@@ -170,7 +170,10 @@ def _format_servers(run: Promotion) -> str:
 
 
 def _list_advice(run: Promotion) -> t.Iterator[str]:
-    """What remains to do for a server that was a plain one."""
+    """What remains to do after a restore of the database, and for a server that was a plain one."""
+    copy, rights = (run.selftest.get(part) or {} for part in ("local_copy", "rights"))
+    if copy.get("newer_rows") or copy.get("awaits_decision") or rights.get("put_back"):
+        yield "DATABASE HAS LOST changes of values or rights: see docs/runbooks/rolled-back.md"
     if not run.plan["was_plain"]:
         return
     sealing = f", sealed with {run.selftest['server']['sealing']['key']}" if "server" in run.selftest else ""

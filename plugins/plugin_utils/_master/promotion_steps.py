@@ -49,7 +49,8 @@ def describe_failed_activation(*, host: str, plan: Fields, activation: Fields) -
     """The heading above `activation_errors`."""
     if plan["is_done"] or plan["is_cluster"]:
         return f"{host} was made the master, but it has not checked the database for a rollback"
-    is_refused = activation.get("problem") == "activation-refused" and "nothing was changed" in activation["msg"]
+    problem = activation.get("problem")
+    is_refused = problem == "forbidden" or (problem == "activation-refused" and "nothing was changed" in activation["msg"])
     if is_refused and not (plan["preparations"] or plan["steps_down"]):
         return "the promotion was refused, and nothing was changed"
     return f"{host} does not act as the master"

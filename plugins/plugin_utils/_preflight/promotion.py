@@ -55,6 +55,11 @@ class PromotionPreflight:
     obstacles: t.Sequence[t.Mapping[str, str]] = ()
 
     @property
+    def variables(self) -> t.Mapping[str, t.Any]:
+        """The host's variables. They are empty if its name is misspelled."""
+        return self.hostvars[self.host] if self.host in self.hostvars else {}  # noqa: SIM401  Ansible's `get` ignores the default
+
+    @property
     def environment(self) -> t.Mapping[str, t.Any]:
         return self.info.get("environment") or {}
 
@@ -89,7 +94,7 @@ class PromotionPreflight:
     @property
     def is_listed(self) -> bool:
         """Whether the inventory lets the host become the master."""
-        return may_become_master(self.host, self.groups, self.hostvars.get(self.host, {}))
+        return may_become_master(self.host, self.groups, self.variables)
 
     @property
     def needs_restart(self) -> bool:
@@ -173,7 +178,7 @@ def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[st
 
 
 def _forbidden_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
-    if is_forbidden_as_master(promotion.hostvars.get(promotion.host, {})) and not promotion.is_already_master:
+    if is_forbidden_as_master(promotion.variables) and not promotion.is_already_master:
         yield f"sso_may_become_master is false for {promotion.host}: remove that from the inventory, or choose one of {promotion.other_candidates_text}"
 
 
@@ -181,7 +186,6 @@ def _plain_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     host = promotion.host
     if not promotion.becomes_standby:
         return
-    variables = promotion.hostvars.get(host, {})
     if promotion.server["name"] != host:
         yield f"the server on host {host} is {promotion.server['name']}: correct ansible_host of {host} in the inventory"
     if promotion.server["managed_by"] == "cluster":
@@ -191,7 +195,8 @@ def _plain_server_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     if promotion.is_left_out:
         yield f"{host} must first become a standby, and --limit leaves it out: run this without --limit"
     standbys = [promotion.hostvars.get(name, {}) for name in candidate_hosts(promotion.groups, promotion.topology)]
-    if standbys and all(map(_seals_with_device, standbys)) and not any(name in variables for name in ("sso_sealing_provider", "sso_sealing_with_key")):
+    names_sealing = any(name in promotion.variables for name in ("sso_sealing_provider", "sso_sealing_with_key"))
+    if standbys and all(map(_seals_with_device, standbys)) and not names_sealing:
         yield (
             f"all standbys seal the keyring with a TPM2 or a token, and the inventory does not say how {host} seals it: move it into group"
             " sso_standbys, or set its sealing. To accept a key that may be on its disk, add -e sso_sealing_with_key=auto"

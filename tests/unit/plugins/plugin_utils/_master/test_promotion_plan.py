@@ -10,7 +10,7 @@ import dataclasses
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.promotion_plan import plan_promotion
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.promotion_plan import Answers, list_refusals, plan_promotion
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.promotion_report import Promotion, make_report
 
 Fields = dict[str, t.Any]
@@ -89,6 +89,21 @@ def test_report_names_each_step_and_each_server() -> None:
         "m2 attached active 4 k1 yes",
         "s1 not enrolled: run site.yml",
     ]
+
+
+def test_report_says_that_the_database_has_lost_values() -> None:
+    assert "rolled-back.md" in report(selftest=selftest(local_copy={"newer_rows": 1}))["text"]
+
+
+def test_misspelled_host_is_refused_although_ansible_has_no_default_for_it() -> None:
+    class HostVars(dict[str, Fields]):
+        def get(self, name: str, _default: object = None) -> t.NoReturn:
+            raise KeyError(name)
+
+    request = {"host": "m33", "groups": GROUPS, "info": {}}
+    assert plan_promotion(request=request, hostvars=HostVars(), check_mode=False, only_checks=False)["questions"] == []
+    (reason,) = list_refusals(Answers(request=request, hostvars=HostVars(), dry_run={}, cluster_state={}, cluster_member={}, backup={}, backup_dir=""))
+    assert "m1, m2, s1" in reason
 
 
 @pytest.mark.parametrize(

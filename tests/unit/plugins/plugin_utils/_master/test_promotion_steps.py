@@ -92,6 +92,11 @@ def test_refused_activation_claims_no_change_only_if_it_was_the_first_step(plan:
     assert ("nothing was changed" in steps.describe_failed_activation(host="s1", plan=plan, activation=activation)) is is_unchanged
 
 
+def test_operator_without_the_role_has_changed_nothing() -> None:
+    plan = {"is_done": False, "is_cluster": False, "preparations": [], "steps_down": False}
+    assert "nothing was changed" in steps.describe_failed_activation(host="s1", plan=plan, activation={"problem": "forbidden", "msg": "no role"})
+
+
 def test_run_fails_if_its_master_was_replaced_before_its_end() -> None:
     assert [bool(steps.overruled_errors(host="s1", info=info(master))) for master in ("s1", "m2", None)] == [False, True, True]
 
