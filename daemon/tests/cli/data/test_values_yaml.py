@@ -33,6 +33,11 @@ def test_line_that_yaml_would_change_is_refused_without_its_value(line: str) -> 
     assert "canary" not in caught.value.message
 
 
+def test_value_that_was_shown_with_escapes_can_be_edited() -> None:
+    stored = [("table", "host\tport\nold\t1\n")]
+    assert read_values(write_values(stored).replace("old", "new").encode(), stored) == {"table": "host\tport\nnew\t1\n"}
+
+
 def test_missing_space_is_named_with_its_line() -> None:
     with pytest.raises(InputLineError, match="space after the colon") as caught:
         read_values(b"user: a\npassword:value\nhost: b\n")

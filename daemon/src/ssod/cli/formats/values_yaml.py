@@ -15,6 +15,7 @@ from ssod.cli.formats.yaml_events import (
     open_yaml,
 )
 from ssod.core.names import VALID_NAME_PATTERN
+from ssod.core.text import has_lost_backslash
 
 _NEEDS_NO_QUOTES = re.compile(r"\w[\w.@/+=-]*", re.ASCII)
 _COMMENT = re.compile(r"[ \t]+#")
@@ -45,6 +46,7 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
     """
     values: dict[str, str] = {}
     known = set(trusted)
+    shown_with_escapes = {field for field, value in known if _write_value(value).startswith('"')}
     _refuse_missing_space(content)
     with open_yaml(io.TextIOWrapper(io.BytesIO(content), encoding="utf-8-sig"), is_json=False) as reader:
         if isinstance(root := reader.start_document(), yaml.StreamEndEvent):
@@ -57,7 +59,8 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
             if key.value in values:
                 raise InputLineError(event_line_number(key), f"{key.value} is there twice: keep one of the two")
             event = reader.next()
-            if mistake := _find_mistake(reader, event, is_trusted=(key.value, getattr(event, "value", None)) in known):
+            is_trusted = (key.value, getattr(event, "value", None)) in known
+            if mistake := _find_mistake(reader, event, is_trusted=is_trusted, had_escapes=key.value in shown_with_escapes):
                 raise InputLineError(event_line_number(key), f"the value of {key.value} {mistake}")
             values[key.value] = event.value
         reader.end_document()
@@ -70,7 +73,7 @@ def _refuse_missing_space(content: bytes) -> None:
         raise InputLineError(content.count(b"\n", 0, match.start()) + 1, "write FIELD: VALUE, with a space after the colon")
 
 
-def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: bool) -> str | None:
+def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: bool, had_escapes: bool) -> str | None:
     if not isinstance(event, yaml.ScalarEvent):
         return "is not text for YAML: put it in single quotes"
     if event.anchor or event.tag:
@@ -81,5 +84,10 @@ def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: boo
         return "is missing: write '' for an empty one, and put one that begins with # in single quotes"
     if not event.style and reader.source.matches_at(event.end_mark.index, _COMMENT):
         return "ends before a #, which begins a comment in YAML: put it in single quotes"
-    # In double quotes, YAML reads the \t of CORP\tom as a tab. A value that should have several lines can be written after a |.
-    return None if is_trusted else reader.find_quoting_mistake(event, is_line=event.style == '"')
+    return None if is_trusted else _find_quoting_mistake(reader, event, had_escapes=had_escapes)
+
+
+def _find_quoting_mistake(reader: YamlEventReader, event: yaml.ScalarEvent, *, had_escapes: bool) -> str | None:
+    if event.style == '"' and not had_escapes and has_lost_backslash(event.value, is_line=True):  # as in "CORP\tom"
+        return "has a control character: put a backslash in single quotes, and write tabs or several lines below FIELD: |"
+    return reader.find_quoting_mistake(event)
