@@ -70,9 +70,18 @@ def test_client_can_load_every_command_and_the_delivery_service() -> None:
 
 
 @pytest.mark.medium
-def test_client_refuses_a_command_that_needs_a_server(tmp_path: Path) -> None:
-    (tmp_path / "sso.db").touch()
-    words = ["database", "migrate", "--database", f"sqlite:///{tmp_path}/sso.db"]
+@pytest.mark.parametrize(
+    "line",
+    [
+        "database migrate --database sqlite:///FILE",
+        "snapshot unpack FILE --output FILE.d",
+        "secret prove FILE --database sqlite:///FILE --passphrase-file FILE",
+    ],
+)
+def test_client_refuses_a_command_that_needs_a_server(line: str, tmp_path: Path) -> None:
+    (file := tmp_path / "file").write_text("a long passphrase")
+    file.chmod(0o600)
+    words = line.replace("FILE", str(file)).split()
     command = [sys.executable, "-c", f"{AS_CLIENT}; sys.exit(m.run({words}))"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert (done.returncode, "run it on an SSO server" in done.stderr) == (1, True), done.stderr

@@ -169,7 +169,8 @@ def _explaining_missing_packages() -> Iterator[None]:
         package = str(error.name).partition(".")[0]
         if package not in SERVER_PACKAGES:
             raise
-        raise CliError(f"this command needs {package}, which a client lacks", next_step="run it on an SSO server") from None
+        next_step = "run it on an SSO server, or install all of ssoctl (docs/guide/laptop.md)"
+        raise CliError(f"this command needs {package}, which a client lacks", next_step=next_step) from None
 
 
 def _report_interruption(steps: ChangeStepLog) -> None:

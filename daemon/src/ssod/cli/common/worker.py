@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from collections.abc import Mapping
+from importlib.util import find_spec
 from typing import TypeVar
 
 import msgspec
@@ -11,6 +12,12 @@ from ssod.cli.common.errors import CliError, ProblemError, UsageError
 from ssod.schemas.worker import WorkerAnswer, WorkerError
 
 T = TypeVar("T")
+
+
+def require_database_packages() -> None:
+    """Raise ModuleNotFoundError on a client, where a worker that opens a database would end with a traceback."""
+    if find_spec("sqlalchemy") is None:
+        raise ModuleNotFoundError(name="sqlalchemy")
 
 
 def run_worker(module: str, request: Mapping[str, object], result_type: type[T]) -> T:

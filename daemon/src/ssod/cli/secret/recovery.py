@@ -20,7 +20,7 @@ from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
-from ssod.cli.common.worker import run_worker
+from ssod.cli.common.worker import require_database_packages, run_worker
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_backup_keys
 from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
@@ -206,4 +206,5 @@ def _run_recovery_worker(action: str, backup: Path, database: str, key: BackupKe
     """A separate process opens the backup, so that the keyring is gone when it ends."""
     content = base64.b64encode(read_file_or_stdin(backup, "the backup")).decode()
     request = {"act": action, "url": check_restored_database_url(database), "backup": content, "opener": key, **options}
+    require_database_packages()
     return run_worker("ssod.recovery.worker", request, result_type)

@@ -13,7 +13,7 @@ from ssod.cli.common.files import check_output_path, require_unused_path, write_
 from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.tables import build_table
-from ssod.cli.common.worker import run_worker
+from ssod.cli.common.worker import require_database_packages, run_worker
 from ssod.cli.secret.backup_keys import (
     IdentityFile,
     PassphraseFile,
@@ -90,6 +90,7 @@ def unpack(
     as_json: AsJson = False,
 ) -> None:
     """Open a snapshot, and write a dump of the SSO database and a backup of the master secret. Needs no ssod."""
+    require_database_packages()
     if not file.is_file():
         raise UsageError(f"there is no file {file}", next_step="get one with `ssoctl snapshot fetch`")
     require_unused_path(output, "name a new directory")
