@@ -105,6 +105,22 @@
         tasks_from: recover_master
       when: not ansible_check_mode
 
+- name: Lock the old servers out of PostgreSQL
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: vars/connection.yml
+  tasks:
+    - name: Lock the old servers out of PostgreSQL
+      ansible.builtin.include_role:
+        name: holdfast.sso.database
+        tasks_from: certificates
+      vars:
+        _sso_revoked_certificates: "{{ hostvars[groups['sso_servers'][0]]._sso_old_certificates | default([]) }}"
+      when: not ansible_check_mode
+
 - name: Name the clients that this run has not updated
   ansible.builtin.import_playbook: guard/clients.yml
 

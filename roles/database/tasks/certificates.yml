@@ -19,14 +19,17 @@
 - name: Apply the new settings
   ansible.builtin.meta: flush_handlers
 
-- name: Close the connections of a removed server
+# A removal names its server. After a recovery, a new server may have the name of an old one, so the certificates count.
+- name: Close the connections of removed servers
   ansible.builtin.command:
-    argv: "{{ _sso_database_psql + ['--port=' ~ _sso_cluster.port, '--set=server=' ~ sso_removed_server] }}"
+    argv: "{{ _sso_database_psql + ['--port=' ~ _sso_cluster.port, '--set=server=' ~ _sso_ended_name, '--set=serials=' ~ _sso_ended_serials] }}"
     stdin: >-
       SELECT pg_terminate_backend(s.pid) FROM pg_stat_ssl s JOIN pg_stat_activity a USING (pid)
-      WHERE a.usename = '{{ _sso_database_role }}' AND s.client_dn LIKE '%CN=' || :'server'
+      WHERE a.usename = '{{ _sso_database_role }}'
+      AND (s.client_dn LIKE '%CN=' || :'server' OR s.client_serial::text = ANY (string_to_array(:'serials', ',')))
+  vars:
+    _sso_ended_name: "{{ sso_removed_server | default('', true) }}"
+    _sso_ended_serials: "{{ _sso_revoked_certificates | default([]) | map(attribute='serial') | map('int', base=16) | join(',') }}"
   register: __sso_ended
   changed_when: __sso_ended.stdout != ''
-  when:
-    - sso_removed_server | default('', true) != ''
-    - not ansible_check_mode
+  when: (_sso_ended_name != '' or _sso_ended_serials != '') and not ansible_check_mode

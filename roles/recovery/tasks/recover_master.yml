@@ -46,8 +46,35 @@
     sso_new_master: "{{ _sso_recovered_master }}"
   when: not __sso_recovered_environment.environment.master
 
-# Clients may have got newer values from the lost servers, and would refuse the recovered ones.
-- name: Let all readers accept the recovered values
+# If the CA has stayed, PostgreSQL would take an old server for a new one with the same name.
+- name: List the old servers' certificates as revoked, for PostgreSQL
+  when: sso_database_engine == 'postgresql' and __sso_recovery_note.stdout != ''
+  block:
+    - name: Read the revoked certificates
+      holdfast.sso.server_info:
+        revocations: true
+        caller: "{{ sso_operator | default('root') }}"
+      become: true
+      run_once: true
+      delegate_to: "{{ inventory_hostname }}"
+      register: __sso_recovered_revocations
+
+    - name: Select those of the old servers
+      ansible.builtin.set_fact:
+        _sso_old_certificates: >-
+          {{ __sso_recovered_revocations.revocations | selectattr('name', 'in', (__sso_recovery_note.stdout | from_json).taken.removed_servers) | list }}
+      run_once: true
+
+    - name: Write the list
+      ansible.builtin.include_role:
+        name: holdfast.sso.pki
+        tasks_from: crl
+      vars:
+        _sso_revoked_certificates: "{{ _sso_old_certificates }}"
+      when: _sso_old_certificates is truthy
+
+# A client with a newer value than the recovered one keeps it, until a person decides.
+- name: Record that the database is repaired
   ansible.builtin.include_tasks: restore/repair.yml
   vars:
     _sso_restored_master: "{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"
@@ -102,10 +129,11 @@
         msg:
           - "{{ _sso_servers_table }}"
           - "environment {{ _sso_proved.environment_id }} is recovered, as {{ sso_environment }}, in {{ _sso_recovery_report.seconds }} s"
-          - "  servers: {{ ansible_play_hosts_all | sort | join(', ') }}; removed: {{ _sso_recovered.taken.removed_servers | join(', ') }}"
+          - "  servers: {{ ansible_play_hosts_all | sort | join(', ') }}; the old ones, now removed: {{ _sso_recovered.taken.removed_servers | join(', ') }}"
           - "  {{ _sso_proved.opened }} of {{ _sso_proved['values'] }} values were opened before; epoch {{ _sso_recovered.taken.epoch }}"
-          - "next: if the CA is a new one, give the programs its certificates, and the CA itself. Run backup_environment.yml. If an old host comes
-            back, no program may use it, because it belongs to the old environment"
+          - "next: if the CA is a new one, give the programs and the clients its certificates. Store the values again that you have changed since"
+          - "  the time of the data, because a client that has such a value refuses the older one (docs/operations/recovery.md#recover)"
+          - "  If an old host comes back, no program may use it, because it belongs to the old environment"
 
     - name: Record that it was reported
       ansible.builtin.file:
