@@ -68,7 +68,7 @@ class Side:
             started = time.perf_counter()
             subprocess.run([*self.load_command, file.name], env=os.environ | self.variables, check=True, capture_output=True)
             seconds = time.perf_counter() - started
-        time.sleep(SETTLE_SECONDS)
+        time.sleep(SETTLE_SECONDS)  # the servers still copy the data, which must not slow the next side
         return len(names) / seconds
 
     def read(self, names: Sequence[str], server: int = 0) -> float:
