@@ -31,7 +31,7 @@ EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 
 @pytest.fixture(scope="module")
 def fleet_without_backup(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Fleet]:
-    """m1 is the master with a secret that has no verified backup. m2 is a standby."""
+    """m1 is the master with a secret that has no verified backup. m2 is a standby, and has fetched that secret."""
     root = tmp_path_factory.mktemp("backup")
     url = f"sqlite:///{root}/sso.db"
     create_schema(url)
@@ -46,6 +46,8 @@ def fleet_without_backup(tmp_path_factory: pytest.TempPathFactory, authority: Au
         m1 = fleet["m1"]
         m1.ok("POST", "/v1/master/activate", {})
         m1.ok("POST", "/v1/secret/generate", {})
+        fleet["m2"].ok("POST", "/v1/refresh", {})
+        assert fleet["m2"].status()["key_id"] == m1.status()["key_id"]
         m1.ok("PUT", "/v1/applications/app", {"enabled": True, "users": [OWN_GROUP]})
         yield fleet
     finally:
