@@ -85,3 +85,29 @@ def test_servers_start_without_the_database_and_bring_back_what_it_has_lost(
     ]
     assert [read(m1, name)["properties"]["password"] for name in ("db", "made")] == ["new", "later"]
     wait_for(lambda: s1.status()["can_encrypt"] and not copy_of(m2)["newer_rows"], "all is as before")
+
+
+@pytest.mark.parametrize("options", [["--single-transaction"], []], ids=["one transaction", "step by step"])
+def test_restore_that_closes_no_connection_is_reported(
+    fleet: Callable[..., Fleet], postgres: Postgres, tmp_path: Path, options: list[str]
+) -> None:
+    """The servers have started after the last change, and no request touches the lost row."""
+    url = postgres.url()
+    database = url.partition("@/")[2].partition("?")[0]
+    servers = fleet("m1", "m2", url=url).servers
+    postgres.dump(database, tmp_path / "dump")
+    put(servers[0], "made", "later")
+    for server in reversed(servers):
+        server.wait_for_copy_of_a_value()
+        server.stop()
+        server.start_until_ready()
+    for server in servers:
+        wait_for(lambda server=server: server.status()["can_encrypt"], f"{server.name} encrypts")
+
+    postgres.restore_into(database, tmp_path / "dump", *options)
+    for server in servers:
+        wait_for(lambda server=server: copy_of(server)["newer_rows"], f"{server.name} has noticed the loss")
+        assert "DATABASE HAS LOST" in ssoctl(server, "status")
+    assert servers[0].ok("DELETE", f"{CONFIG}/made?dry_run=true")["version"] == 1  # the module application_config asks this
+    ssoctl(servers[0], "database", "repair", "--newer-rows", "restore")
+    assert read(servers[1], "made")["properties"] == {"password": "later"}

@@ -142,13 +142,17 @@ class Postgres:
         return url
 
     def put_back(self, name: str, file: Path) -> None:
-        """Restore a dump over a database that is in use."""
+        """Restore a dump over a database that is in use, while no server can connect."""
         self.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
         self.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'")  # noqa: S608  our own name
         self.execute(f"ALTER DATABASE {name} RENAME TO restoring")  # under this name, no server can connect
         self.execute("ALTER DATABASE restoring ALLOW_CONNECTIONS true")
-        self._as_client("pg_restore", "--clean", "--if-exists", "--single-transaction", "--dbname=restoring", str(file))
+        self.restore_into("restoring", file, "--single-transaction")
         self.execute(f"ALTER DATABASE restoring RENAME TO {name}")
+
+    def restore_into(self, name: str, file: Path, *options: str) -> None:
+        """Replace the tables of a database by those of a dump. Its connections stay open."""
+        self._as_client("pg_restore", "--clean", "--if-exists", *options, f"--dbname={name}", str(file))
 
     def _as_client(self, program: str, *arguments: str) -> None:
         where = [f"--host={self.directory}", f"--port={self.port}", f"--username={SUPERUSER}"]

@@ -40,6 +40,11 @@ SQLITE_CHANGE_POLL_INTERVAL = 0.25
 # PostgreSQL must answer each heartbeat before the next one (seconds).
 LISTENER_HEARTBEAT_INTERVAL = 5.0
 _LISTEN_SQL = f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}; LISTEN {TRANSACTION_NOTIFY_CHANNEL}"
+# A restore into the running database sends no notification, and closes no connection. But it gives the indexes new files, and
+# pg_restore builds the indexes after all rows are in. So each heartbeat asks for these files. The query locks no table.
+_INDEX_FILES_SQL = """
+SELECT coalesce(sum(pg_relation_filenode(indexrelid)::bigint), 0)::text FROM pg_index WHERE indrelid = to_regclass('config')
+"""
 
 
 class ChangesMissed(Exception):
@@ -98,6 +103,7 @@ class PostgresChangeListener:
             with setup_time_limit(connection):
                 if info[IS_POOLED_INFO_KEY]:
                     require_notifications(connection, database.engine)
+                [(self._index_files,)] = connection.execute(_INDEX_FILES_SQL).fetchall()
                 connection.execute(_LISTEN_SQL)
         except BaseException:
             connection.close()
@@ -125,7 +131,10 @@ class PostgresChangeListener:
             while self._poller.poll(0):
                 pgconn.consume_input()
             while self._awaits_answer and not pgconn.is_busy():  # first, because libpq parses nothing behind an unread result
-                self._awaits_answer = pgconn.get_result() is not None
+                result = pgconn.get_result()
+                self._awaits_answer = result is not None
+                if result is not None and result.ntuples and result.get_value(0, 0) != self._index_files.encode():
+                    raise ChangesMissed("its tables were restored or rebuilt")
             while (notify := pgconn.notifies()) is not None:
                 sent = notify.extra.decode()
                 if notify.relname.decode() == ORIGIN_NOTIFY_CHANNEL:
@@ -153,7 +162,7 @@ class PostgresChangeListener:
         if self._awaits_answer:
             raise ChangesMissed("its connection does not answer")
         try:
-            self._connection.pgconn.send_query(_LISTEN_SQL.encode())
+            self._connection.pgconn.send_query(f"{_LISTEN_SQL}; {_INDEX_FILES_SQL}".encode())
         except self._error as error:
             raise ChangesMissed(str(error).strip().partition("\n")[0]) from None
         self._awaits_answer = True
