@@ -100,6 +100,13 @@ def test_env_must_be_the_whole_value(line: str) -> None:
         ("/srv/run.sh", '"@sso(app/db/password|json)"', "`id`", True),
         ("/srv/app.env", "@sso(app/db/password|raw)", "ab$cd", True),
         ("/srv/app.env", "'@sso(app/db/password|raw)'", "ab$cd", False),
+        *(("/srv/app.sh", "@sso(app/db/password|raw)", value, True) for value in ("ab;id", "ab>cd", "it's", "ab cd", "ab\\cd")),
+        ("/srv/app.sh", "@sso(app/db/password|raw)", "aü+b/c=d!", False),
+        ("/srv/app.sh", "'@sso(app/db/password|raw)'", "it's", True),
+        ("/srv/app.env", '"@sso(app/db/password|raw)"', 'a"b', True),
+        ("/srv/app.env", '"@sso(app/db/password|raw)"', "it's; a", False),
+        ("/srv/app.yml", '"@sso(app/db/password|raw)"', "a\\b", True),
+        ("/srv/app.yml", '"@sso(app/db/password|json)"', 'a"\\b', False),
         ("/srv/.env.json", '"@sso(app/db/password|json)"', "ab$cd", False),
     ],
 )

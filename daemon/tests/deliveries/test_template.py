@@ -196,6 +196,7 @@ def test_binary_file_is_decoded() -> None:
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\nadmin: true", True),
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\n  two", False),
         ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", False),
+        ("/etc/a.yml", "pin: &pin @sso(app/db/password)\n", "012345", False),
         ("/etc/a.yml", "db: {password: @sso(app/db/password)}\n", "ab,admin", False),
         ("/etc/a.yml", "day: @sso(app/db/password)\n", "2024-01-01", False),
         ("/etc/default/app", "P=@sso(app/db/password)\n", "~root", False),

@@ -122,6 +122,11 @@ def test_check_names_a_missing_right_a_missing_field_and_a_wrong_placeholder(ser
     plan = json.loads(host.plan.read_text())
     plan["deliveries"].append(plan["deliveries"][0] | {"name": "twin", "dest": f"{tmp_path}/link/app.conf"})
     assert "twin: a link makes it the same file" in host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan)).stderr
+    (host.root / "state.json").unlink()  # so each delivery is new
+    for dest, code, message in (host.root, 1, "this is a directory"), (tmp_path / "link", 0, "this is a symbolic link"):
+        plan["deliveries"][1]["dest"] = str(dest)
+        done = host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan))
+        assert (done.returncode, f"twin: {message}" in done.stdout + done.stderr) == (code, True)
 
 
 def test_file_follows_changes_through_faults(servers: list[Server], tmp_path: Path) -> None:

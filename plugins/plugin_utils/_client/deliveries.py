@@ -119,6 +119,10 @@ def _read_file(delivery: Delivery, given: t.Mapping[str, str], template_director
 
 
 def _read_command(key: str, given: t.Mapping[str, str]) -> list[str]:
+    """Split a command into its words. Refuse several commands, because all after the first would only be its arguments."""
+    unquoted = re.sub(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*\"""", "x", given.get(key, "").strip())
+    if re.search(r"&&|\s\|\|?\s|;\s", unquoted):
+        raise DeliveryError(f"{key} runs without a shell, so it would run only the first command: write sh -c '...', or a script")
     try:
         return shlex.split(given.get(key, ""))
     except ValueError as error:

@@ -142,6 +142,8 @@ def find_warnings(delivery: Delivery) -> list[str]:
 def _find_limits(delivery: Delivery) -> Iterator[str]:
     if delivery.action and delivery.action.unit.endswith((".socket", ".timer", ".path")):
         yield f"a service that runs may not get the change. Name it instead of {delivery.action.unit}"
+    if os.path.islink(delivery.dest):
+        yield "this is a symbolic link. A file replaces it, and the link's target does not change"
     if is_in_memory(delivery.dest):
         yield "the file is in memory. After a boot, it is missing until an SSO server answers"
 
@@ -149,6 +151,8 @@ def _find_limits(delivery: Delivery) -> Iterator[str]:
 def _check_place(delivery: Delivery) -> Iterator[str]:
     if delivery.unit.endswith((".timer", ".target", ".path")):
         yield f"{delivery.unit} starts no process, so it loads no credential. Next: name the service in `unit`"
+    if os.path.isdir(delivery.dest) and not os.path.islink(delivery.dest):
+        yield "this is a directory. Next: write the full path of a file in `dest`"
     if delivery.action is None:
         return
     unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))

@@ -43,15 +43,34 @@ def guess_format(dest: str) -> Format:
 def find_misreading(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
     if escape == "indent" or (escape == "raw" and place.is_alone):
         return _check_lines(file_format, escape, place, value)
-    if file_format == "nginx" and escape in ("json", "raw") and "$" in value:
-        return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
-    if file_format in ("env", "shell") and escape in ("json", "raw") and place.quote != "'" and _SPECIAL_IN_SHELL.search(value):
-        return Misreading("its $, ` or control character may be misread, or run as a command. Use |env or |shell, without quotes")
+    if escape in ("json", "raw") and (misreading := _check_syntax(file_format, escape, place, value)):
+        return misreading
     if file_format == "env" and escape == "shell" and _is_misread_in_env_file(value, place):
         return Misreading("Docker Compose and python-dotenv may not read the quotes of |shell as a shell does. Use |env")
     if escape in ("", "raw") and place.is_in_query and "+" in value:
         return Misreading("a server may read its plus sign as a space. Add |url")
     return _check_unescaped(file_format, escape, place, value) if escape in ("", "raw") else None
+
+
+def _check_syntax(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+    """Check a value with |json or |raw. Neither escape knows the syntax of a shell or of nginx."""
+    if file_format == "nginx" and "$" in value:
+        return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
+    if file_format in ("env", "shell") and place.quote != "'" and _SPECIAL_IN_SHELL.search(value):
+        return Misreading("its $, ` or control character may be misread, or run as a command. Use |env or |shell, without quotes")
+    if file_format in ("env", "shell", "yaml", "nginx") and _breaks_quoting(file_format, escape, place, value):
+        advice = {"yaml": '"...|json"', "nginx": '"...|nginx"'}.get(file_format, "|env or |shell, without quotes")
+        return Misreading(f"a quote, a backslash or another symbol may end it early, and the rest is read as syntax. Use {advice}")
+    return None
+
+
+def _breaks_quoting(file_format: Format, escape: str, place: Place, value: str) -> bool:
+    """Whether the value has a character that is syntax inside the quotes around it, or in a shell's word without quotes."""
+    if not place.quote:
+        return file_format in ("env", "shell") and bool(re.search(r"""[\s"'\\;&|<>()#]""", value))
+    if place.quote == '"':
+        return escape == "raw" and bool(re.search(r'["\\]', value))
+    return "'" in value or (escape == "json" and bool(re.search(r'["\\]', value)))
 
 
 def _check_unescaped(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:

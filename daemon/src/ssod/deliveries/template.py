@@ -18,7 +18,7 @@ _PLACEHOLDER = re.compile(rf"@sso\([ \t]*({_NAME})/({_NAME})/({_NAME})[ \t]*(?:\
 _PLACEHOLDER_START = re.compile(rf"@[ \t]*sso[ \t]*\(|@sso[ \t]*[\[{{<][ \t]*{_NAME}/|(?<![\w@])sso\([ \t]*{_NAME}/", re.IGNORECASE)
 _SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
 _YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
-_YAML_SCALAR_START = re.compile(r"[:-][ \t]+$")
+_YAML_SCALAR_START = re.compile(r"[:-][ \t]+(?:&\S+[ \t]+)?$")
 _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
 # A quoted text, a comment, a bracket, or the @ of a placeholder. A bracket within a word, as in a[0], opens nothing.
 _YAML_TOKEN = re.compile(r"""(?<![^\s\[{,:])(?:"(?:\\.|[^"\\])*"?|'(?:''|[^'])*'?|[\[{])|(?<!\S)#.*|[\]}@]""")

@@ -105,6 +105,8 @@ def test_revision_changes_with_a_delivery_and_with_the_build(templates: pathlib.
         ([FILE | {"settle": "1m"}], "settle needs reload or restart"),
         ([FILE | {"restart": "a", "revert": "never"}], "write true or false"),
         ([FILE | {"check": "nginx -t -c %s"}], "write validate instead"),
+        *(([FILE | {"check": f"nginx -t{operator} login"}], "check runs without a shell") for operator in (" &&", " ||", " |", ";")),
+        ([FILE | {"validate": "test -s '%s' && visudo -cf %s"}], "validate runs without a shell"),
         ([CREDENTIAL | {"reload": "billing"}], "write restart instead"),
         ([CREDENTIAL | {"credential": "../a"}], "use letters"),
         ([CREDENTIAL | {"value": "hunter2"}], "value must name a field"),
