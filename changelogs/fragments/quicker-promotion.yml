@@ -4,8 +4,8 @@ breaking_changes:
     client role - a client gets only the packages that ``ssoctl`` needs there. ``ssod`` and the commands that open a database or a snapshot
     no longer run on it. If it becomes a server, it gets the rest.
   - >-
-    ssoctl config edit - refuses a new value such as ``"CORP\tom"``, in which YAML would read the backslash and the letter as a tab or a line
-    break. Write ``'CORP\tom'``. For several lines, write ``|`` after the colon.
+    ssoctl config edit - refuses a new value such as ``"CORP\tom"``, in which YAML would read the backslash and the letter as another
+    character. Write ``'CORP\tom'``. For several lines, write ``|`` after the colon.
 minor_changes:
   - >-
     promote_master.yml - takes half the time, prints half the lines, and waits only once for a lost master. So does ``status.yml``.

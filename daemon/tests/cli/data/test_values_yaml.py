@@ -25,12 +25,18 @@ def test_every_value_comes_back(values: dict[str, str]) -> None:
         *("p: canary # 1", "p: #canary", "p: !canary x", "p: &canary x", "p: *canary", "p: [canary]", "p: {canary}", "p:canary"),
         *("p: canary\n  more", "p: 'canary\n  more'", "p: canary\np: 2", "p: a: canary", "p: 'canary", "p: a\nthe canary: b"),
         *(r'p: "canary\tom"', r'p: "canary\nick"', r'p: "canary\rita"', r'p: "canary\bob"'),
+        *(r'p: "canary!\tQ"', r'p: "canary\n#"', r'p: "canary\_svc"', r'p: "canary\/x"', r'p: "canary\x41"', "p: |"),
+        'a: ü😀\r\nb: c\r\np: "canary\\t"',
     ],
 )
 def test_line_that_yaml_would_change_is_refused_without_its_value(line: str) -> None:
     with pytest.raises(InputLineError) as caught:
         read_values(f"{line}\n".encode())
     assert "canary" not in caught.value.message
+
+
+def test_escapes_that_people_mean_are_accepted() -> None:
+    assert read_values(rb'p: "CORP\\tom \"caf\u00e9\""' + b"\nq: 'a\\t'\n") == {"p": 'CORP\\tom "café"', "q": "a\\t"}
 
 
 def test_value_that_was_shown_with_escapes_can_be_edited() -> None:

@@ -15,10 +15,11 @@ from ssod.cli.formats.yaml_events import (
     open_yaml,
 )
 from ssod.core.names import VALID_NAME_PATTERN
-from ssod.core.text import has_lost_backslash
 
 _NEEDS_NO_QUOTES = re.compile(r"\w[\w.@/+=-]*", re.ASCII)
 _COMMENT = re.compile(r"[ \t]+#")
+# A text in double quotes, up to an escape that a person has hardly meant, as in "CORP\tom". People do mean \\, \" and \u00e9.
+_UNLIKELY_ESCAPE = re.compile(r'"(?:[^"\\]|\\["\\u])*+\\')
 # A value with several lines is indented, so only a field can begin a line.
 _MISSING_SPACE = re.compile(rb"^[\w.-]+:\S", re.MULTILINE)
 
@@ -48,6 +49,7 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
     known = set(trusted)
     shown_with_escapes = {field for field, value in known if _write_value(value).startswith('"')}
     _refuse_missing_space(content)
+    text = io.TextIOWrapper(io.BytesIO(content), encoding="utf-8-sig", errors="replace").read()
     with open_yaml(io.TextIOWrapper(io.BytesIO(content), encoding="utf-8-sig"), is_json=False) as reader:
         if isinstance(root := reader.start_document(), yaml.StreamEndEvent):
             return values
@@ -60,7 +62,10 @@ def read_values(content: bytes, trusted: Iterable[tuple[str, str]] = ()) -> dict
                 raise InputLineError(event_line_number(key), f"{key.value} is there twice: keep one of the two")
             event = reader.next()
             is_trusted = (key.value, getattr(event, "value", None)) in known
-            if mistake := _find_mistake(reader, event, is_trusted=is_trusted, had_escapes=key.value in shown_with_escapes):
+            mistake = _find_mistake(reader, event, is_trusted=is_trusted)
+            if not mistake and key.value not in shown_with_escapes and _UNLIKELY_ESCAPE.match(text, event.start_mark.index):
+                mistake = "has a backslash in double quotes: use single quotes, and write tabs or several lines below FIELD: |"
+            if mistake:
                 raise InputLineError(event_line_number(key), f"the value of {key.value} {mistake}")
             values[key.value] = event.value
         reader.end_document()
@@ -73,21 +78,15 @@ def _refuse_missing_space(content: bytes) -> None:
         raise InputLineError(content.count(b"\n", 0, match.start()) + 1, "write FIELD: VALUE, with a space after the colon")
 
 
-def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: bool, had_escapes: bool) -> str | None:
+def _find_mistake(reader: YamlEventReader, event: yaml.Event, *, is_trusted: bool) -> str | None:
     if not isinstance(event, yaml.ScalarEvent):
         return "is not text for YAML: put it in single quotes"
     if event.anchor or event.tag:
         return UNQUOTED_YAML_ANCHOR_MESSAGE if event.anchor else UNQUOTED_YAML_TAG_MESSAGE
     if event.style not in ("|", ">") and event.start_mark.line != event.end_mark.line:
         return "has several lines, which YAML would join: write | after the colon, and indent the lines below it"
-    if not event.style and not event.value:
+    if event.style not in ("'", '"') and not event.value:
         return "is missing: write '' for an empty one, and put one that begins with # in single quotes"
     if not event.style and reader.source.matches_at(event.end_mark.index, _COMMENT):
         return "ends before a #, which begins a comment in YAML: put it in single quotes"
-    return None if is_trusted else _find_quoting_mistake(reader, event, had_escapes=had_escapes)
-
-
-def _find_quoting_mistake(reader: YamlEventReader, event: yaml.ScalarEvent, *, had_escapes: bool) -> str | None:
-    if event.style == '"' and not had_escapes and has_lost_backslash(event.value, is_line=True):  # as in "CORP\tom"
-        return "has a control character: put a backslash in single quotes, and write tabs or several lines below FIELD: |"
-    return reader.find_quoting_mistake(event)
+    return None if is_trusted else reader.find_quoting_mistake(event)
