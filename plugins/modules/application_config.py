@@ -253,9 +253,21 @@ class ConfigChange:
         self.before = find_application_config(listing["configs"] if listing else (), self._application, self._name)
 
     def delete(self) -> tuple[ChangePlan, Fields]:
+        if self._application_exists and self.before["state"] == "absent" and self._is_in_local_copy():
+            self.before = {**self.before, "state": "present"}
         plan = plan_config_deletion(self.before)
         self._module.apply_plan(plan, lambda: self._module.api.delete(*self._address))
         return plan, {**NO_CONFIG_CHANGES, "removed": self.before.get("fields", [])}
+
+    def _is_in_local_copy(self) -> bool:
+        """After a restore of the database, the servers still serve a lost configuration, but the list lacks it."""
+        try:
+            self._module.api.delete(*self._address, dry_run=True)
+        except SsodRefusal as refusal:
+            if refusal.problem != "config-not-found":
+                raise
+            return False
+        return True
 
     def write(self, values: Fields, rules: Fields) -> tuple[ChangePlan, Fields]:
         """Returns the plan, and the names of the changed fields."""

@@ -69,6 +69,14 @@ def test_a_configuration_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
     assert ssod.state["configs"] == {}
 
 
+@pytest.mark.usefixtures("gateway")
+def test_configuration_that_the_database_has_lost_is_deleted(rig: Rig, ssod: FakeSsod) -> None:
+    """The list comes from the database. The server still has the configuration in its local copy."""
+    ssod.overrides["GET /v1/applications/payroll/config"] = {"configs": []}
+    rig.assert_idempotent("application_config", **GATEWAY, state="absent")
+    assert ssod.state["configs"] == {}
+
+
 @pytest.mark.usefixtures("payroll")
 def test_configuration_without_properties_can_be_created(rig: Rig) -> None:
     """An empty configuration is not the same as an absent one."""
