@@ -26,6 +26,13 @@ def test_restore_names_a_silent_server_and_the_next_step(fake: FakeSsod, ssoctl:
     assert "the local copy of m2 could not be read: it may have newer values. Repeat this when it is back" in printed
 
 
+def test_report_says_how_to_keep_a_deleted_application(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    newer = {"deleted": ["application oops", "configuration a/db"]}
+    fake.answers["POST /v1/master/repair"] = {"changed": True, "repaired": [], "lost": [], "missing_key_ids": [], "newer": newer}
+    lines = [each for each in ssoctl("database", "repair", "--newer-rows", "restore").out.splitlines() if "deleted later" in each]
+    assert ["write it again to keep it" in each for each in lines] == [True, False]
+
+
 def test_report_has_three_lists(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     newer = {"rows": ["configuration a/db"], "outdated": ["mapping erp/user:bob"], "written_since": ["configuration a/api"]}
     fake.answers["POST /v1/master/repair"] = {"changed": True, "repaired": [], "lost": [], "missing_key_ids": [], "newer": newer}

@@ -109,7 +109,7 @@ def enable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = F
 
 @app.command()
 def disable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
-    """Disable an application on every server. Nobody is given its data, but the data is kept."""
+    """Disable an application on every server. Nobody gets its secret values, but they are kept."""
     _patch_application(get_session(context).client, name, lambda _: {"enabled": False}, dry_run=dry_run, as_json=as_json)
 
 

@@ -95,6 +95,11 @@ def _list_copied_rows(newer: NewerRows, choice: NewerRowsChoice | None, *, dry_r
     ]
 
 
+def _advise_on_deleted(row: str) -> str:
+    """The deletion of an application has withdrawn its rights. So it stays disabled until somebody writes it again."""
+    return "delete it again, or write it again to keep it" if row.startswith("application ") else "delete it again if it must go"
+
+
 def _list_manual_steps(newer: NewerRows, choice: NewerRowsChoice | None) -> list[str]:
     later = "its newer values are discarded too" if choice == "discard" else "it may have newer values. Repeat this when it is back"
     return [
@@ -102,7 +107,7 @@ def _list_manual_steps(newer: NewerRows, choice: NewerRowsChoice | None) -> list
             f"{each}: its last change is lost. After the repair, the older state counts, even if you had disabled it"
             for each in newer.outdated
         ),
-        *(f"the database has the {each}, which was deleted later: delete it again if it must go" for each in newer.deleted),
+        *(f"the database has the {each}, which was deleted later: {_advise_on_deleted(each)}" for each in newer.deleted),
         *(f"the database has {each}, which was destroyed later" for each in newer.destroyed if choice != "restore"),
         *(f"NOT written back: {each}" for each in newer.skipped if choice != "discard"),
         *(f"the local copy of {each} could not be read: {later}" for each in newer.silent_servers),
