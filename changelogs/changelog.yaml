@@ -1023,8 +1023,12 @@ releases:
           confirming its mastership.
         - ssod - a connection that PostgreSQL refuses for its limit no longer makes
           the server close its other connections.
+        - ssod - a connection to the database that goes silent during its set-up is
+          closed after 8 s. It could stop the notifications until a restart.
         - ssod - a crash of a PostgreSQL with ``synchronous_commit = off`` no longer
           loses confirmed writes.
+        - ssod - a master no longer exits if the database is read-only or locked at
+          its start. A start that fails no longer hangs with its port open.
         - ssod - a master that cannot serve is replaced even if the database's clock
           has gone back since it became the master.
         - ssod - a master with ``may_become_master = false`` does not act, and says
@@ -1038,21 +1042,17 @@ releases:
           lock SQLite for seconds.
         - ssod - a request no longer ends with 500 after somebody has changed the
           type of a column in PostgreSQL.
+        - ssod - a server notices within 10 s that its connection for notifications
+          has gone silent. It served old values from its cache for as long as that
+          lasted.
         - ssod - a server that has missed a restore refuses the old database if its
           host comes back. It accepted writes there, and could become its master,
           which stopped all other servers. No standby takes over by itself in a database
           from before ``restore_database.yml``.
-        - ssod - a master no longer exits if the database is read-only or locked at
-          its start. A start that fails no longer hangs with its port open.
-        - ssod - a server notices within 10 s that its connection for notifications
-          has gone silent. It served old values from its cache for as long as that
-          lasted.
-        - ssod - a slow first connection to the database no longer ends the check
-          of its schema. The server then used a schema that it must refuse.
-        - ssod - a connection to the database that goes silent during its set-up is
-          closed after 8 s. It could stop the notifications until a restart.
         - ssod - a server that has not read the rights yet answers 503, and not 403,
           to a local caller whose role may be in the database.
+        - ssod - a slow first connection to the database no longer ends the check
+          of its schema. The server then used a schema that it must refuse.
         - ssod - a standby that restarts no longer lets local callers wait for a dead
           master.
         - ssod - a write no longer reports success if somebody has cancelled its wait
@@ -1161,14 +1161,15 @@ releases:
         \ read with that key. Run ``remove_client.yml`` for it.\n- A revoked certificate\
         \ could read if its request reached a server just as that server first read\
         \ the database.\n- After a restore of the database, a server that had been\
-        \ off served removed users, and gave the keyring to a removed standby.\n- A grant that had timed out could take effect just after its withdrawal.\
-        \n- A former standby kept a sealed copy of the keyring. The\
-        \ upgrade destroys it. Rotate the master secret if such a disk has left your\
-        \ control.\n\nKnow this too before you upgrade:\n\n- **A delivery now goes\
-        \ back to its old files if its unit fails.** For a unit that ends or restarts\
-        \ by design, set ``revert: false``.\n- **A playbook fails if it has no host\
-        \ for its work.** Such runs ended with 0.\n- After a restore of the database,\
-        \ programs keep the newer values until you run ``ssoctl database repair --newer-rows``.\n\
+        \ off served removed users, and gave the keyring to a removed standby.\n-\
+        \ A grant that had timed out could take effect just after its withdrawal.\n\
+        - A former standby kept a sealed copy of the keyring. The upgrade destroys\
+        \ it. Rotate the master secret if such a disk has left your control.\n\nKnow\
+        \ this too before you upgrade:\n\n- **A delivery now goes back to its old\
+        \ files if its unit fails.** For a unit that ends or restarts by design, set\
+        \ ``revert: false``.\n- **A playbook fails if it has no host for its work.**\
+        \ Such runs ended with 0.\n- After a restore of the database, programs keep\
+        \ the newer values until you run ``ssoctl database repair --newer-rows``.\n\
         \nTo upgrade:\n\n1. Run ``ssoctl snapshot create`` on the master.\n2. Install\
         \ 0.4.0 on the control node. Run ``site.yml --check``, and then ``site.yml``\
         \ with all servers and clients.\n\n``docs/operations/porting.md`` has the\
@@ -1182,6 +1183,9 @@ releases:
           ``/run`` and ``/dev/shm`` until the next run or boot.
         - remove_server - also revokes and wipes the key that the server had as a
           client. That key kept its rights.
+        - ssod - a change that has timed out after 10 s is no longer repeated on another
+          connection. It could overwrite a later change, or give a withdrawn right
+          back.
         - ssod - a revoked certificate kept its rights in an application for a request
           that arrived before a starting server had read the rights.
         - ssod - a second restore could bring back a removed user, and a second repair
@@ -1190,13 +1194,10 @@ releases:
           of a new one with its name, after it had been cut off from the database,
           or after ``database repair --newer-rows restore``. If you have used a name
           again for another team, change the earlier values.
-        - ssod - a change that has timed out after 10 s is no longer repeated on another
-          connection. It could overwrite a later change, or give a withdrawn right
-          back.
-        - ssod - a server that had missed a withdrawal still granted the right if it
-          started with a restored database. A standby also gave the keyring to a removed
-          one. Servers now ask the others first, even if that database lacks their
-          enrolment.
+        - ssod - a server that had missed a withdrawal still granted the right if
+          it started with a restored database. A standby also gave the keyring to
+          a removed one. Servers now ask the others first, even if that database lacks
+          their enrolment.
         - ssod - a standby that has become a plain server destroys its sealed copy
           of the keyring.
         - ssod - a standby whose local copy has ended no longer lends the keyring.
@@ -1244,3 +1245,322 @@ releases:
         name: delivery
         namespace: ''
     release_date: '2027-01-03'
+  0.5.0:
+    changes:
+      breaking_changes:
+        - client role - a client gets only the packages that ``ssoctl`` needs there.
+          ``ssod`` and the commands that open a database or a snapshot no longer run
+          on it. If it becomes a server, it gets the rest.
+        - deliveries - refuse ``&&``, ``||``, ``|`` and ``;`` between commands in
+          ``check`` and ``validate``. Only the first command ran, so a wrong value
+          could pass. Write ``sh -c '...'``.
+        - ssoctl config edit - refuses a new value such as ``"CORP\tom"``, in which
+          YAML would read the backslash and the letter as another character. Write
+          ``'CORP\tom'``. For several lines, write ``|`` after the colon.
+        - ssod - only ``ssoctl database repair --newer-rows keep`` and ``discard``
+          make a client go back to an older value. After ``restore``, a plain repair
+          or a promotion, a client with a newer value keeps it, and says ``outdated``.
+          Store that value again, or decide.
+      bugfixes:
+        - The built collection passes ``ansible-test sanity``.
+        - add_server.yml, site.yml - refuse a new server whose name the master cannot
+          resolve, before it is enrolled.
+        - application_config - ``state=absent`` deletes a configuration that a restored
+          database lacks. It reported ``ok``, and the value was still served.
+        - application_config - with ansible-core 2.22, the values of fields that are
+          not masked stay visible in the output.
+        - cluster and cluster_master roles - also check ``fencing-enabled``, which
+          replaces ``stonith-enabled`` from Pacemaker 3.0.2 on.
+        - cluster and database_cluster roles - refuse a new address that the members
+          cannot use, such as an ssh alias in ``ansible_host``, before any change.
+          The refusal names the variable to set.
+        - cluster role - form a cluster whose members are listed by name, if ``/etc/hosts``
+          maps each host's own name to 127.0.1.1.
+        - cluster, cluster_master and database_cluster roles - refuse ``serial`` and
+          the strategy ``free`` in the first task.
+        - cluster, cluster_master, database and database_cluster roles - work if root's
+          ``PATH`` lacks ``/usr/sbin``.
+        - database and database_cluster roles - work with a sudo that allows only
+          root or needs a terminal, with ``ansible_become=false``, and without the
+          package ``acl``. The roles no longer install ``sudo``, or use the collection
+          ``community.postgresql``.
+        - database, database_cluster - a task fails if somebody cancels its wait for
+          a synchronous standby. It reported success.
+        - database_cluster role - put ``sso_database_member_address`` into the certificate
+          of PostgreSQL. If it differed from ``ansible_host``, no member could get
+          a copy.
+        - deliveries - ``check`` refuses a value at most five times while the old
+          files pass, because a failed login can lock an account.
+        - deliveries - a right password no longer stays reverted if its target gets
+          it a little later. A unit gets a second try 60 s plus its ``spread`` after
+          a revert, and both sets of files in turn while it is broken.
+        - deliveries - accept an escaped unit name, such as ``mnt-team\x2dshare.mount``.
+        - deliveries - one crash that systemd heals causes no revert. Nor does a unit
+          go back to files that ``check`` refuses while the newest pass.
+        - deliveries - read a template with many blank lines in linear time.
+        - deliveries - refuse a new file in the ``RuntimeDirectory=`` of a unit with
+          ``RuntimeDirectoryPreserve=restart``, and warn of an existing one.
+        - deliveries - the service no longer starts a unit that a person has disabled
+          or masked. It starts one that had failed before only once for each value.
+        - deliveries - the time and the writes of a change no longer grow with the
+          square of the number of files.
+        - deliveries - warn before a file replaces a symbolic link, and refuse a new
+          ``dest`` that is a directory.
+        - deliveries - warn if YAML may misread a value inside ``{...}`` or ``[...]``,
+          such as ``ab,admin`` or ``012345``.
+        - deliveries - warn if a quote or another symbol ends a value with ``|raw``
+          early, in an env file, a shell script, YAML or nginx.
+        - deliveries - warn if a value with ``|shell``, ``|json`` or ``|raw`` may
+          be misread or run as a command in an env file or a shell script.
+        - delivery, change_password.yml - fail if a unit worked before, and does not
+          work now. A unit whose program has ended with 0 is no longer ``current``.
+          After a new credential has failed, the task starts the unit again without
+          it.
+        - exposure.yml - do not call a stolen secret ``changed since`` after a switch
+          to another account, such as a new ``access_key``, or another user in a connection
+          string.
+        - exposure.yml - the time grows linearly with the number of versions.
+        - import_variables.yml - the time to look for unused values no longer grows
+          with the square of the hosts.
+        - issue_certificate.yml - an ssh alias in ``ansible_host`` no longer replaces
+          the addresses in ``client.toml``.
+        - lookups - refuse ``sso_mock_values`` if a task with ``delegate_to`` runs
+          on a real client or server, or is delegated from one.
+        - modules - do not report ``ok`` while the database's synchronous standby
+          lacks a change whose wait was cancelled on this server.
+        - monitoring - test a new address of a server or of an event listener before
+          it replaces one that works.
+        - pki - a certificate keeps a name while the name leads to its host, or a
+          server uses it.
+        - playbooks - a server that needs more than 15 s to answer no longer counts
+          as dead. The run warns, with the measured time.
+        - playbooks - a slow ssh login or a slow sudo no longer makes a host count
+          as dead. A login gets your timeout, and at least 30 s. Many plays allowed
+          only 3 s, and ignored ``--timeout``, ``ansible.cfg`` and the inventory.
+        - playbooks - do nothing under the ``--tags`` of other plays, and work after
+          each other in one run.
+        - playbooks - no longer advise a promotion while other servers are attached
+          to the master. ``status.yml`` then only says which servers are fit to become
+          the master.
+        - playbooks - say why a module has not started in a container of podman, instead
+          of failing with an error about ``pipelining``.
+        - playbooks - show their report at the end, also with ``display_ok_hosts =
+          false``.
+        - promote_master.yml - the report says if the database has lost values. The
+          role names the candidates if ``sso_new_master`` is misspelled.
+        - remove_client.yml, remove_server.yml, add_server.yml - fail after their
+          last step if a unit has not worked with its newest files within two minutes.
+          They only warned.
+        - roles - a refusal no longer says that nothing was changed if an earlier
+          task may have changed something.
+        - roles - queries to a frozen PostgreSQL, the reading of an audit log and
+          ``sso_event_notify`` no longer wait without a limit.
+        - roles - refuse ``serial`` and the strategy ``free`` in their first task
+          where they cannot work, in place of an error about an internal variable.
+        - roles - work if ``-e`` sets ``ansible_python_interpreter``, ``ansible_become``
+          or ``ansible_connection``.
+        - roles - work without ``/usr/sbin`` in root's ``PATH``, with any ``pip.conf``
+          on the host, and with a user ``ssod`` or directories that exist already.
+          ``/etc/ssod`` and ``/opt/ssod`` get the owner root and the mode 0755.
+        - samples - the scenario of the role ``invoices`` fails if it has no host,
+          instead of passing.
+        - server - a new ``ssod.toml`` is tried before it replaces the present one.
+          If ``ssod`` does not start, the task shows what it has logged.
+        - site.yml - an ssh alias in ``ansible_host`` no longer replaces the addresses
+          of a running environment, after which no server encrypted. A run now tests
+          a new address from each host that needs it, and otherwise refuses before
+          any change.
+        - site.yml - go on to the clients and the report if the host of Prometheus
+          fails.
+        - site.yml - refuse a ``sso_port``, ``sso_listen`` or ``sso_database_listen``
+          with which a service would no longer be reached at its address. The run
+          fails if its restarts leave a server detached.
+        - ssoctl - ``database repair`` names each mapping that a server knows to be
+          outdated. It enabled a disabled one without a word.
+        - ssoctl - ``database repair`` says how to keep an application that the restore
+          has brought back.
+        - ssoctl config edit - names the line in which the space after a colon is
+          missing.
+        - ssoctl secret restore - no longer calls the key of an older backup the current
+          one.
+        - ssod - a batch of a rotation may take longer than 20 s while the database
+          keeps answering.
+        - ssod - a master with slow commits no longer says that no other server reaches
+          it.
+        - ssod - a slow read, or a request that has waited for a thread, no longer
+          closes all connections to the database.
+        - ssod - a snapshot waits 40 s for a silent database, and begins again. It
+          waited three hours. A migration no longer waits without a limit.
+        - ssod - a version that a repair writes back keeps its time and its author.
+          The history calls a version ``lost`` or ``moved``, not ``expired``.
+        - ssod - after a repair, ``application rollback`` to an earlier time no longer
+          goes back to the state of the dump. It skips and names an entry whose version
+          of that time was lost.
+        - ssod - notice a restore into the running database, which closes no connection.
+          The status said that all was well until somebody read a lost value.
+        - ssod - reach a database whose logins take 2 s or more. The server never
+          connected, refused to encrypt, and kept opening connections. A login now
+          gets 30 s, or the ``connect_timeout`` of the URL, which was ignored. Each
+          host gets one login at a time.
+        - ssod - the master's confirmation no longer waits behind writes. Encryption
+          paused when commits took 1.4 s. They may now take 2 s.
+        - ssod.client - if no other server answers, give a server that is slow to
+          connect the rest of ``timeout``.
+      minor_changes:
+        - change_passphrase.yml - new playbook that replaces the passphrase of backups
+          and snapshots, and keeps the old one.
+        - config lookup - without terms, it only loads its code and its key. A first
+          task that does so makes all later lookups quicker (docs/guide/lookups.md).
+        - deliveries - ``ssoctl deliver status --json`` has the fields ``verdict``
+          and ``units_down``.
+        - deliveries - add the escape ``|env`` for the env files of Docker Compose
+          and python-dotenv. A shell and systemd read it too.
+        - docs - add pages on the concepts, on installing a standby and a database
+          cluster, on containers, and on getting one application back.
+        - import_variables.yml - also write the lines that replace the variables to
+          ``sso_lines_file``, because ansible-core 2.22 can hide parts of printed
+          lines.
+        - master - make new shares if the holders return to an earlier set. The role
+          used the old shares again.
+        - master_secret_info, ssoctl secret rotation - say whether a removed server
+          may have the newest secret (``predates_removal``).
+        - molecule - the scenario ``containers`` provisions an environment in podman's
+          containers, kills the master, and promotes the standby.
+        - pki - ``sso_certificate_refused_keys=all`` gives every host a new private
+          key.
+        - playbooks - end by naming the files that they have changed in the control
+          node's folder. ``status.yml`` says if the folder is old.
+        - playbooks - warn if ``sso_backup_new_passphrase`` has no effect.
+        - promote_master.yml - takes half the time, prints half the lines, and waits
+          only once for a lost master. So does ``status.yml``.
+        - promote_master.yml, rotate_secret.yml - the table of steps has no column
+          of seconds any more. A promotion still reports its whole duration.
+        - scripts/docs - build the manual as a site with search, in ``reports/site``.
+          ``scripts/test ci`` builds it too, and fails on a broken link.
+        - scripts/test - take about two minutes, and need only Python and git. The
+          other tests are in ``scripts/test medium``, which replaces ``processes``.
+        - server role - the control node builds ``ssod`` with flit_core, in a fraction
+          of the time that setuptools took.
+        - site.yml - on a new server in a container, name a private ``/run`` or a
+          connection that cannot copy into memory, before any change.
+        - ssoctl - after a restore, the status of every server says ``DATABASE HAS
+          LOST``, and names the same runbook.
+        - ssoctl - the report of ``database repair`` has three lists - what comes
+          back, what was written since, and what you must repeat by hand.
+        - ssoctl status, status.yml - show an unfinished rotation, and the command
+          that completes it.
+        - ssod - no longer reads its own writes back from the database.
+        - 'ssod - say when the database is slow: in the status (``slow_database``),
+          as a warning of ``ssoctl check-health``, and in the metric ``ssod_database_response_seconds``.'
+        - ssod - the Python package has a README, its licence and classifiers.
+        - ssod - use cryptography 51.
+        - ssod - warn in the status and in ``ssoctl check-health`` while the key for
+          snapshots is from an earlier backup (``snapshot_key_problem``).
+      release_summary: "Holdfast now works in a team: with your own Ansible, a second\
+        \ laptop, and a slow network. The manual is rewritten, and has installation\
+        \ pages.\n\n**With 0.4.0, these people could read values that were not theirs.**\
+        \ If a case applies to you, take its step, and change the values:\n\n- Somebody\
+        \ with an old passphrase, old shares or an old CA, if a colleague ran a playbook\
+        \ from an old copy of the control node's folder.\n  Check with ``drill.yml``\
+        \ that the passphrase in your safe opens the newest snapshot.\n- Somebody\
+        \ with a retired passphrase or recipient could open the first snapshot after\
+        \ a rotation. Rotate the master secret again.\n- Root on a removed server,\
+        \ if a rotation was unfinished at the removal, or if ``sso_rotate_max_age``\
+        \ was set. Rotate again, and prune.\n- A removed server, if somebody ran ``site.yml``\
+        \ from an inventory that still had it. Check ``ssoctl servers list``.\n- A\
+        \ client that was off during its removal, if a colleague had issued its certificate.\
+        \ Run ``remove_client.yml`` again, with that colleague's folder.\n- An old\
+        \ server after ``recover.yml``, if you kept the CA and gave a new server its\
+        \ name. Replace the CA.\n- After a restore of the database, the users of a\
+        \ new field could read the value of a removed field with the same name.\n\
+        - Readers of Ansible's output saw the passwords of fence devices, and the\
+        \ values in our examples, if you set ``display_args_to_stdout``.\n- Root on\
+        \ the master could find the passphrase on its disk, if you set ``-e ansible_remote_tmp``.\
+        \ Run ``change_passphrase.yml``.\n\n**These things worked with 0.4.0, and\
+        \ are now refused or fail:**\n\n- A control node's folder or an inventory\
+        \ that is older than the environment. Get the newer one.\n- A retired passphrase\
+        \ or recipient. To use it again, set ``sso_backup_reuse_retired``.\n- A removed\
+        \ server in ``site.yml``. Use ``add_server.yml``, or ``sso_returning_server``.\n\
+        - A new address, port or listener at which a server or PostgreSQL would not\
+        \ be reached, and a new server whose name the master cannot resolve.\n- ``serial``\
+        \ and the strategy ``free``, in the roles that cannot work with them.\n- A\
+        \ delivery, a change of a password, or a removal, if a unit worked before\
+        \ and does not work afterwards. Give a program that ends by design\n  ``Type=oneshot``.\n\
+        - Several commands in a delivery's ``check`` or ``validate``, as in ``a &&\
+        \ b``. Only the first one ran. Write ``sh -c 'a && b'``.\n- A new delivered\
+        \ file in a ``RuntimeDirectory=`` with ``RuntimeDirectoryPreserve=restart``.\n\
+        - A new password in ``change_password.yml`` that a delivery would now warn\
+        \ of, such as one with a quote for ``|raw`` in an env file.\n- A task whose\
+        \ wait for a synchronous standby of PostgreSQL was cancelled.\n- ``sso_mock_values``\
+        \ in a task that is delegated to a real client or server, or from one.\n-\
+        \ A new value such as ``\"CORP\\tom\"`` in ``ssoctl config edit``. Write it\
+        \ in single quotes.\n- ``ssod``, and the commands of ``ssoctl`` that open\
+        \ a database or a snapshot, on a client. Run them on a server.\n- After a\
+        \ restore, a client refuses an older value until you store the newer one again,\
+        \ or run ``ssoctl database repair --newer-rows keep``.\n\nTo upgrade:\n\n\
+        1. Run ``ssoctl snapshot create`` on the master.\n2. Install 0.5.0 on **every**\
+        \ control node, because 0.4.0 does not notice an old folder. Run ``site.yml\
+        \ --check``, and then ``site.yml`` with all\n   servers and clients.\n\nThe\
+        \ schema of the database is that of 0.4.0. ``docs/operations/porting.md``\
+        \ has the details.\n"
+      security_fixes:
+        - The examples and samples that store a secret have ``no_log``, because ``display_args_to_stdout``
+          can print the arguments of a task.
+        - With ansible-core 2.22, masked values, credentials, passphrases and the
+          passwords of ``change_password.yml`` are hidden in all later output of a
+          run, as vaulted values are. Values of fewer than four characters are not.
+        - cluster role - ``display_args_to_stdout`` no longer prints the passwords
+          of the fence devices. If you have used this setting, change them.
+        - master, recovery - with ``-e ansible_remote_tmp``, the passphrase of the
+          backup passed through a disk of the host.
+        - playbooks - refuse a folder that is older than the environment. A run from
+          such a folder brought back an old passphrase, old shares, an old CA or an
+          old list of revoked certificates. Restores, recoveries and removals skip
+          those steps instead. If several people run the playbooks, check with ``drill.yml``
+          that the passphrase in your safe opens the newest snapshot.
+        - playbooks - refuse a passphrase or a recipient that was retired, unless
+          ``sso_backup_reuse_retired`` names it.
+        - recover.yml - PostgreSQL refuses the certificates of the old servers. If
+          you kept the CA and reused a server's name, the old server could log in
+          to the new database, and read current values. After such a recovery with
+          an earlier release, replace the CA.
+        - remove_client.yml - also revoke a key that a colleague has given to the
+          client, if the client is off and the folder lacks its certificate.
+        - remove_server.yml - ``sso_rotate=yes`` always ends with a secret that was
+          generated after the removal. It kept the secret if ``sso_rotate_max_age``
+          was set, or if an earlier rotation had values left to re-encrypt.
+        - rotate_secret.yml - replace an old key for snapshots before the next secret
+          exists. A retired passphrase or recipient could open the first snapshot
+          with the new secret.
+        - site.yml, restore_database.yml, rebuild_cluster.yml - do not set up a server
+          that was removed after this checkout of the inventory. To add it on purpose,
+          use ``add_server.yml``, or name it in ``sso_returning_server``.
+        - ssod - after a restore of the database, the value of a removed field no
+          longer returns to a later field with the same name. A user who had come
+          after the removal could read the old password.
+        - ssod - never switch to a next secret that a removed server may have. After
+          a removal, a rotation generates another secret. If you have removed a server
+          while a rotation was unfinished, rotate the master secret again, and prune
+          the old ones.
+    fragments:
+      - after-a-restore.yml
+      - cluster-addresses.yml
+      - cluster-fencing.yml
+      - containers.yml
+      - database-needs-only-root.yml
+      - deliveries-converge.yml
+      - delivery-templates.yml
+      - exposure-accounts.yml
+      - hidden-values.yml
+      - old-folder.yml
+      - quicker-promotion.yml
+      - recovery-revokes.yml
+      - release-summary.yml
+      - rotation-after-removal.yml
+      - site.yml
+      - slow-database.yml
+      - slow-hosts.yml
+      - tarball-sanity.yml
+      - team-ansible.yml
+      - unnoticed-mistakes.yml
+    release_date: '2027-01-05'

@@ -1,3 +1,0 @@
----
-bugfixes:
-  - The built collection passes ``ansible-test sanity``.
