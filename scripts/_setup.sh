@@ -41,6 +41,14 @@ step() {
   fi
 }
 
+# exclusively COMMAND...: wait until no other script sets up this clone. They share their tools, and may run in two terminals at once.
+exclusively() {
+  {
+    flock --nonblock 9 || { say "waiting for another script, which installs its tools"; flock 9; }
+    "$@" 9<&-
+  } 9<"$PROJECT"
+}
+
 need_root() {
   [ "$(id -u)" = 0 ] || die "this starts systemd-nspawn machines, which needs root: run it with sudo"
 }
@@ -52,7 +60,9 @@ give_files_to_owner() {
 }
 
 # packages NAME...: install the Debian packages that are missing.
-packages() {
+packages() { exclusively _install_missing "$@"; }
+
+_install_missing() {
   local missing=() name
   for name in "$@"; do
     dpkg-query -W -f '${Status}' "$name" 2>/dev/null | grep -q 'install ok installed' || missing+=("$name")
@@ -93,14 +103,18 @@ interpreters() {
 
 # virtual_environment NAME PYTHON LOCK...: create or update .venv-NAME from the lock files, and set VENV to it.
 virtual_environment() {
-  local name=$1 python=$2 wanted
-  shift 2
-  VENV=$PROJECT/.venv-$name
-  export VENV
+  export VENV=$PROJECT/.venv-$1
+  exclusively _update_environment "${@:2}"
+}
+
+_update_environment() {
+  local python=$1 wanted
+  shift
   wanted=$(cat "$@" | sha256sum | cut -d' ' -f1)
-  [ -x "$VENV/bin/python" ] || "$python" -m venv "$VENV"
+  # An environment without pip is what an interrupted run has left.
+  [[ -x $VENV/bin/python && -x $VENV/bin/pip ]] || "$python" -m venv --clear "$VENV"
   [ "$(cat "$VENV/.holdfast-lock" 2>/dev/null)" = "$wanted" ] && return 0
-  step "install the locked Python packages into .venv-$name" _fill "$wanted" "$@"
+  step "install the locked Python packages into ${VENV##*/}" _fill "$wanted" "$@"
 }
 
 _fill() {
@@ -115,7 +129,7 @@ _fill() {
 }
 
 # For age, the daemon starts another Python process, which must find ssod without PYTHONPATH.
-need_ssod() { "$VENV/bin/python" -I -c 'import ssod' 2>/dev/null || step "install ssod" _install_ssod; }
+need_ssod() { "$VENV/bin/python" -I -c 'import ssod' 2>/dev/null || exclusively step "install ssod" _install_ssod; }
 
 _install_ssod() { "$VENV/bin/uv" pip install -q --python "$VENV/bin/python" --no-deps -e daemon || "$VENV/bin/pip" install -q --no-deps -e daemon; }
 
@@ -126,6 +140,6 @@ collection_link() {
   mkdir -p "${link%/*}"
   # Remove an installed copy, because it would be tested instead of the checkout.
   [ ! -e "$link/MANIFEST.json" ] || rm -rf "$link"
-  [ -e "$link" ] || ln -s ../../.. "$link"
+  [ -e "$link" ] || ln --symbolic --force --no-target-directory ../../.. "$link"
   export ANSIBLE_COLLECTIONS_PATH=$PROJECT/collections
 }

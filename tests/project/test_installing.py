@@ -76,6 +76,16 @@ def test_no_page_or_script_installs_or_builds_from_a_working_tree() -> None:
     assert [line for line in lines if not re.search(r'install .*"git\+file://|git clone \. (\S+) && ansible-galaxy collection build \1', line)] == []
 
 
+@pytest.mark.slow
+def test_two_scripts_complete_one_virtual_environment_that_an_interrupted_run_has_left(clone: Path) -> None:
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", clone / ".venv-x"], check=True)
+    command = ["bash", "-c", 'source scripts/_setup.sh; virtual_environment x "$0" /dev/null; "$VENV/bin/uv" --version', sys.executable]
+    scripts = [subprocess.Popen(command, cwd=clone, stderr=subprocess.PIPE, text=True) for _index in range(2)]
+    printed = "".join(each.communicate()[1] for each in scripts)
+    assert [each.returncode for each in scripts] == [0, 0], printed
+    assert printed.count("install the locked Python packages") == 1
+
+
 def test_pages_name_every_collection_that_is_needed() -> None:
     readme, requirements = ((PROJECT / page).read_text() for page in ("README.md", "docs/operations/requirements.md"))
     needed = yaml.safe_load((PROJECT / "galaxy.yml").read_text())["dependencies"]
