@@ -25,7 +25,7 @@ from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.escapes import NGINX_DOLLAR
 from ssod.deliveries.template import ConfigName, Values, parse_template
 
-ALPHABET = "ab1 \t\n\r\"'`\\$;#&<>|(){}[]@/:?%=*!~-+,.é\x7f\x85\u2028😀"
+ALPHABET = "ab1 \t\n\r\"'`\\$;#&<>|(){}[]@/:?%=*!~-+,.é\x7f\x85\u2028\ufffe😀"
 
 
 def values_with(password: str) -> Values:
@@ -66,10 +66,12 @@ def test_real_parsers_read_each_escaped_value_back() -> None:
         assert json.loads(render('{"it\'s": "x @sso(app/db/password|json)"}', value)) == {"it's": f"x {value}"}
         assert yaml.safe_load(render('a: "@sso(app/db/password|json)"', value)) == {"a": value}
         assert tomllib.loads(render('a = "@sso(app/db/password|json)"', value)) == {"a": value}
-        element = fromstring(render("<a b='@sso(app/db/password|xml)'>@sso(app/db/password|xml)</a>", value))
-        assert (element.get("b"), element.text) == (value, value)
         url = urlsplit(render("pg://me:@sso(app/db/password|url)@host/db", value))
         assert (unquote(url.password or ""), url.hostname) == (value, "host")
+    files = fitting("<a b='@sso(app/db/password|xml)'>@sso(app/db/password|xml)</a>", values)
+    assert {(each.get("b"), each.text) for each in map(fromstring, files.values())} == {
+        (value, value) for value in values if "\ufffe" not in value
+    }
     script = "".join(render("printf '%s\\0' @sso(app/db/password|shell)\n", value) for value in values)
     assert (
         subprocess.run(["/bin/sh"], input=script.encode(), capture_output=True, check=True).stdout.decode().split("\0")[:-1]

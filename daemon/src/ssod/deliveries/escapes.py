@@ -14,6 +14,7 @@ NGINX_DOLLAR = 'geo $sso_dollar { default "$"; }'
 NOT_IN_ENV_QUOTES = re.compile(r"['\r]|\\\\|\\\Z|\$\{")
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
+_NOT_IN_YAML_STRING = re.compile(r"[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")
 # These have a meaning in at least one common format.
 _SPECIAL_CHARACTER = re.compile(r"""[\s"'`\\$;#&<>|(){}\[\]]""")
 _SPECIAL_IN_URL = re.compile(r"[@/:?%]")
@@ -81,7 +82,7 @@ def _json(value: str, _place: Place) -> str:
 
     JSON allows some control characters as they are, but YAML and TOML do not.
     """
-    return _CONTROL_CHARACTER.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False)[1:-1])
+    return _NOT_IN_YAML_STRING.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False)[1:-1])
 
 
 def _xml(value: str, _place: Place) -> str:

@@ -92,7 +92,7 @@ def _is_misread_in_env_file(value: str, place: Place) -> bool:
 
 
 def _is_misread_by_yaml(value: str, place: Place) -> bool:
-    if place.is_in_yaml_brackets and re.search(r"[,?{}\[\]]|\A:", value):
+    if re.search(r"[\ufffe\uffff]", value) or (place.is_in_yaml_brackets and re.search(r"[,?{}\[\]]|\A:", value)):
         return True
     is_special = _SPECIAL_IN_YAML.fullmatch(value) or re.search(r"""\A[\s"'&|>#`{}\[\]]|\s\Z|\t|: | #|\A[-?] """, value)
     return (place.is_whole_scalar or place.is_in_yaml_brackets) and bool(is_special) and not _CANONICAL_IN_YAML.fullmatch(value)
