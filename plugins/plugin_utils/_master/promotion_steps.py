@@ -66,6 +66,8 @@ def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fiel
     errors = list(activation.get("conditions") or [activation["msg"]])
     if has_changed and environment["master"] is None:
         errors.append(f"no server is the master now: run this again, or go back with -e sso_new_master={plan['old_master'] or 'HOST'}")
+    elif not environment and plan.get("steps_down"):
+        errors.append(f"{plan['old_master']} may have stepped down, so that no server is the master: run this again when {host} and the database answer")
     return errors
 
 

@@ -16,7 +16,9 @@ Step = tuple[str, str]  # what was done, and its result
 
 
 def format_steps(steps: t.Iterable[Step]) -> str:
-    return "\n".join(f"{name:34}  {result}" for name, result in [("step", "result"), *steps])
+    rows = [("step", "result"), *steps]
+    width = max(34, *(len(name) for name, _result in rows))
+    return "\n".join(f"{name:{width}}  {result}" for name, result in rows)
 
 
 def describe_selftest(selftest: ServerInfo, *, info: ServerInfo, check_mode: bool) -> Step:

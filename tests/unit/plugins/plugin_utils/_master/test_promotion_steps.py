@@ -61,6 +61,12 @@ def test_failed_activation_says_who_the_master_is(found: dict[str, t.Any], last:
     assert last in steps.activation_errors(host="s1", plan={"epoch": 3, "old_master": "m1"}, activation={"msg": "disk full"}, info=found)[-1]
 
 
+@pytest.mark.parametrize("found", [{}, {"environment": None}], ids=["ssod does not answer", "the database does not answer"])
+def test_failed_activation_after_a_step_down_warns_that_nobody_may_be_the_master(found: dict[str, t.Any]) -> None:
+    plan = {"epoch": 3, "old_master": "m1", "steps_down": True}
+    assert "m1 may have stepped down" in steps.activation_errors(host="s1", plan=plan, activation={"msg": "no database"}, info=found)[-1]
+
+
 @pytest.mark.parametrize(
     ("plan", "step_down", "rollback", "servers"),
     [
