@@ -1310,6 +1310,7 @@ releases:
           such as ``ab,admin`` or ``012345``.
         - deliveries - warn if a quote or another symbol ends a value with ``|raw``
           early, in an env file, a shell script, YAML or nginx.
+        - deliveries - ``|json`` escapes U+FFFE and U+FFFF, which YAML refuses.
         - deliveries - warn if a value with ``|shell``, ``|json`` or ``|raw`` may
           be misread or run as a command in an env file or a shell script.
         - delivery, change_password.yml - fail if a unit worked before, and does not
