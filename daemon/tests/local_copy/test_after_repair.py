@@ -270,6 +270,33 @@ def test_rollback_skips_lost_versions_that_later_writes_have_replaced(on_site: O
     on_site(scenario)
 
 
+@pytest.mark.parametrize("is_created_again", [False, True])
+def test_rollback_to_a_lost_definition_is_refused_until_the_deleted_application_is_back(
+    on_site: OnSite, is_created_again: bool
+) -> None:
+    async def scenario(site: Site) -> None:
+        m1, snapshot = site["m1"], await dump_with_old_password(site)
+        await define(m1, "store", contact="no copy keeps this")
+        unknown = now()
+        await define(m1, "store", contact="a copy keeps this")
+        await put_back(site, snapshot)
+        await repair(site, "restore")
+        before_deletion = now()
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
+        if is_created_again:
+            await define(m1, "store", users=(BOB.caller.name,))
+
+        with pytest.raises(RollbackRefused, match="nobody knows the definition") as refusal:
+            await roll_back(m1, "store", unknown)
+        assert "ssoctl application undelete store" in str(refusal.value.next_step)
+
+        await roll_back(m1, "store", before_deletion if is_created_again else None)
+        assert (await roll_back(m1, "store", unknown)).problems == [f"the definition: {LOST_IN_RESTORE}"]
+        assert await values(m1) == {"host": "h", "password": "old"}
+
+    on_site(scenario)
+
+
 def test_repair_finds_nothing_after_ordinary_deletions(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         await dump_with_old_password(site)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import itertools
 import os
 import time
+import traceback
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -44,7 +45,7 @@ def find_failure(root: Path, steps: Sequence[Step]) -> tuple[int, str] | None:
     try:
         run_on_site(root, scenario)
     except AssertionError as error:
-        return done, str(error)
+        return done, "".join(traceback.format_exception(error, limit=-1))
     return None
 
 

@@ -109,8 +109,10 @@ class ApplicationRollback(ServiceBase):
         if any(each.follows_loss for each in later) and later[0].at != time + 1:
             _refuse_if_written_back(later)
             version, later = find_repaired_version(records, time), [each for each in later if each.made_at > time]
-            if version is None or (stored is not None and not stored.deleting and version == stored.version):
-                return _Goal(time, None, [], False, is_lost=version is None)
+            if version is None:
+                return _goal_without_definition(name, stored, time)
+            if stored is not None and not stored.deleting and version == stored.version:
+                return _Goal(time, None, [], False)
         if version == 0 or (version is None and (stored is None or stored.visible_to_callers is None)):
             raise RollbackRefused(
                 f"application {name} did not exist at {format_precise_timestamp(from_microseconds(time))}",
@@ -250,6 +252,17 @@ class ApplicationRollback(ServiceBase):
         return RollbackPage(
             [], [], [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
         )
+
+
+def _goal_without_definition(name: str, stored: Application | None, time: int) -> _Goal:
+    """A restore has lost the definition of that time. The present one stays, if it belongs to the same application."""
+    if stored is None or stored.visible_to_callers is None or stored.created_at > time:
+        raise RollbackRefused(
+            f"after the restore of the database, nobody knows the definition that application {name} had at that time,"
+            " and the application was deleted since",
+            next_step=f"bring it back with `ssoctl application undelete {name}`, and run this rollback again",
+        )
+    return _Goal(time, None, [], False, is_lost=True)
 
 
 def _refuse_if_written_back(records: Sequence[ChangeRecord]) -> None:
