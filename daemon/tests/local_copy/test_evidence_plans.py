@@ -16,7 +16,7 @@ from ssod.local_copy.evidence import read_deletions, read_records
 
 def test_records_of_ten_rows_cost_ten_reads(postgres: Postgres) -> None:
     create_schema(url := postgres.url())
-    engine = create_database_engine(url)
+    engine = create_database_engine(url, no_timeouts=True)
     record = {"application": "app", "kind": "config", "version": 1, "action": "delete", "replaced": 1}
     record |= {"caller": "user:a", "server": "m1", "fields": ""}
     rows = [RowId("config", ("app", f"c{number}")) for number in range(10)]
