@@ -1564,4 +1564,4 @@ releases:
       - tarball-sanity.yml
       - team-ansible.yml
       - unnoticed-mistakes.yml
-    release_date: '2027-01-05'
+    release_date: '2027-01-06'
