@@ -1,7 +1,7 @@
 ---
 namespace: holdfast
 name: sso
-version: 0.5.0
+version: 0.6.0
 readme: README.md
 authors:
   - Holdfast maintainers
@@ -26,6 +26,7 @@ build_ignore:
   - collections
   - daemon/benchmarks
   - daemon/build
+  - daemon/ruff.toml
   - daemon/tests
   - extensions/molecule
   - molecule

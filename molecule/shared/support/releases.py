@@ -12,7 +12,7 @@ from pathlib import Path
 
 from .hosts import PROJECT
 
-PREVIOUS = "1be160fc"
+PREVIOUS = "c5a46b8d"
 # The parts of this checkout that playbooks need.
 PARTS = ("galaxy.yml", "meta", "extensions", "playbooks", "plugins", "roles", "daemon")
 
