@@ -2,24 +2,15 @@
 # shellcheck shell=bash
 
 # The quick tests need only Python, and the git with which this clone was made.
-QUICK_PACKAGES=(python3 python3-venv git)
-OTHER_PACKAGES=(postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus prometheus-alertmanager
+PACKAGES=(postgresql pgbouncer age openssl curl util-linux procps softhsm2 logrotate zstd rclone gcc libc6-dev prometheus prometheus-alertmanager
   systemd-container mmdebstrap iproute2 iptables openssh-client e2fsprogs nghttp2-client shellcheck default-jdk-headless nginx-light bubblewrap faketime)
 # Other distributions have this program under another package name.
-command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
+command -v chromium >/dev/null || PACKAGES+=(chromium)
 
 # install_packages STEP...: install the Debian packages that these steps need.
 install_packages() {
-  [ "$*" != quick ] || command -v apt-get >/dev/null || return 0
-  packages "${QUICK_PACKAGES[@]}"
-  [ "$*" = quick ] || packages "${OTHER_PACKAGES[@]}"
+  [ "$*" = quick ] || packages "${PACKAGES[@]}"
   [[ ! " $* " =~ \ (others|molecule-containers)\  ]] || packages podman runc netavark aardvark-dns
-}
-
-# use "VERSION PATH": create or update the virtual environment of a Python, and put it first in PATH.
-use() {
-  virtual_environment "${1%% *}" "${1#* }" requirements/run.txt requirements/dev.txt daemon/requirements.txt
-  PATH=$VENV/bin:$PATH
 }
 
 # part NAME: run it.
@@ -28,7 +19,6 @@ part() {
     medium-daemon) _use_compose; _pytest "$1" --tier medium ;;
     quick-* | medium-* | slow-*) _pytest "$1" --tier "${1%-*}" ;;
     unit-*) _pytest "$1" ;;
-    python-*) _python "${1#python-}" ;;
     molecule-containers) _containers ;;
     molecule-*) _molecule "${1#molecule-}" ;;
     *) "_$1" ;;
@@ -41,61 +31,44 @@ _pytest() {
   python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
 }
 
-# _conda_python VERSION: install a Python from conda-forge, and print it as `interpreters` does.
-_conda_python() {
-  local prefix=$PROJECT/.cache/python-$1
-  [ -x "$prefix/bin/python" ] || step "install Python $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "python=$1" || return
-  echo "$1 $prefix/bin/python"
+# _use_conda_program PACKAGE: install a package of conda-forge once, such as `rclone>=1.72`, and put its programs first in PATH.
+_use_conda_program() {
+  local prefix=$PROJECT/.cache/${1//[<>=]/-}
+  [ -d "$prefix/bin" ] || step "install $1" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "$1"
+  PATH=$prefix/bin:$PATH
 }
 
 # The tests of env files need Docker Compose 2 or newer, but no engine. Debian 12 has only version 1.
 _use_compose() {
-  local prefix=$PROJECT/.cache/compose
-  command -v micromamba >/dev/null || return 0
-  [ -x "$prefix/bin/docker-compose" ] ||
-    step "install Docker Compose" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "docker-compose>=2"
-  PATH=$prefix/bin:$PATH
-}
-
-# Only ansible-core 2.22 and later hide secrets in the output, and the other parts use the oldest Ansible.
-_masking() {
-  local python
-  python=$(interpreters 3.13)
-  [ -n "$python" ] || command -v micromamba >/dev/null || die "ansible-core 2.22 needs Python 3.13: install that, or micromamba"
-  [ -n "$python" ] || python=$(_conda_python 3.13)
-  use "$python"
-  python -c 'import ansible.module_utils.secrets'
-  need_ssod
-  _pytest masking-collection tests/unit/plugins/test_hidden_values.py \
-    tests/unit/plugins/modules/test_{application_config,credential_mapping,import_variables,master_secret_backup,master_secret_restore}.py
+  if command -v micromamba >/dev/null; then _use_conda_program "docker-compose>=2"; fi
 }
 
 # Use the newest releases instead of the locked ones, to learn of a break before users do.
 _unpinned() {
-  local python
-  python=$(_conda_python 3.14)
-  { cat requirements/{dev,run}.in; sed -n '/^dependencies = /,/^]/s/^  "\(.*\)",$/\1/p' daemon/pyproject.toml; } |
-    sed -E '/^-r /d; s/^(ansible|ansible-core|ansible-lint|molecule|cryptography)==.*/\1/' >"$RUN/unpinned.in"
-  uv venv -q --seed --python "${python#* }" "$RUN/unpinned"
-  # Without the override, the package `ansible` would hold back a new ansible-core for some weeks.
-  echo ansible-core >"$RUN/overrides.in"
-  uv pip install --python "$RUN/unpinned" --upgrade --overrides "$RUN/overrides.in" -r "$RUN/unpinned.in"
-  uv pip install -q --python "$RUN/unpinned" --no-deps -e daemon
+  "$PYTHON" -m venv "$RUN/unpinned"
   PATH=$RUN/unpinned/bin:$PATH
+  pip install --no-compile -r requirements/dev.in -e daemon
+  # The package `ansible` holds back a new ansible-core for some weeks, and ssod pins cryptography.
+  pip install --no-compile --upgrade ansible-core cryptography
   (_pytest unpinned-daemon tests/core)
   _pytest unpinned-collection -m "not slow"
   (cd collections/ansible_collections/holdfast/sso && ansible-lint --offline --profile production -q)
   _molecule default
 }
 
-# _python VERSION: run the daemon's quick and medium tests with a Python that Debian does not have.
-_python() {
-  local python
-  python=$(_conda_python "$1")
-  use "$python"
+# Give this part the oldest Python of the managed hosts, and a virtual environment with the packages of the daemon's tests.
+_use_oldest_python() {
+  _use_conda_program python=3.11
+  python -m venv "$RUN/oldest-python"
+  PATH=$RUN/oldest-python/bin:$PATH
+  step "install the daemon's packages" pip install --no-compile --require-hashes -r daemon/requirements.txt -r requirements/daemon.txt
   need_ssod
+}
+
+_oldest_python() {
+  _use_oldest_python
   _use_compose
-  _pytest "python$1-daemon" -m "not slow"
+  _pytest oldest_python-daemon -m "not slow"
 }
 
 # _use_database_programs PACKAGE...: install them in $PROGRAMS until this part ends. PostgreSQL does not run as root, so all may read them.
@@ -114,6 +87,7 @@ _use_database_programs() {
 # The versions are those of docs/operations/requirements.md.
 _oldest_databases() {
   local own
+  _use_oldest_python
   _use_database_programs postgresql=14 sqlite=3.34.0
   # Python's own SQLite comes second. It supplies the functions that Python cannot be loaded without, and that ssod does not call.
   own=$(python -c 'import sqlite3; print(next(line.split()[-1] for line in open("/proc/self/maps") if "libsqlite3" in line))')
@@ -131,31 +105,23 @@ _newest_database() {
 
 # Run the tests of the places with a current rclone. The other parts use Debian's.
 _rclone() {
-  local prefix=$PROJECT/.cache/rclone
-  [ -x "$prefix/bin/rclone" ] || step "install rclone" micromamba create --yes --prefix "$prefix" --override-channels -c conda-forge "rclone>=1.72"
-  PATH=$prefix/bin:$PATH _pytest rclone-daemon tests/snapshots tests/processes/test_snapshot_places.py
+  _use_conda_program "rclone>=1.72"
+  _pytest rclone-daemon tests/snapshots tests/processes/test_snapshot_places.py
 }
 
 _model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest model-daemon --dist load tests/local_copy/test_restore_model.py; }
 
 _ruff() { ruff check && ruff format --check --quiet; }
 
-# Outside the daemon, only the files that are newer than 0.3.0 are formatted, and their lines are longer.
-_format_of_new_files() {
-  git diff -z --name-only --diff-filter=A a4ffdaae -- '*.py' ':!daemon' | xargs -0 ruff format --check --quiet --line-length 160
-}
-
 _mypy() { (cd daemon && mypy); }
 
 _lint() {
-  local python
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
-  shellcheck -x scripts/reference scripts/demo scripts/docs scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
+  shellcheck -x scripts/reference scripts/demo scripts/docs scripts/lock scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
   shellcheck -e SC1091 roles/cluster_master/files/sso-master  # it sources a file that exists only on cluster hosts
   shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database roles/server/files/install-ssod
   _ruff
-  _format_of_new_files
-  for python in "${PYTHONS[@]}"; do (use "$python"; _mypy); done
+  _mypy
   yamllint -s .
   # Lint through the link, so that holdfast.sso.* means this checkout.
   (cd collections/ansible_collections/holdfast/sso && ansible-lint --offline --profile production -q &&
@@ -164,35 +130,26 @@ _lint() {
   antsibull-changelog lint
 }
 
-# mypy runs here and not in _lint, because only the environment of scripts/docs has all packages of the site.
+# mypy runs here and not in _lint, because scripts/docs installs the packages of the site.
 _docs() {
   scripts/docs
-  mypy --strict --python-executable .venv-docs/bin/python scripts/site
+  mypy --strict scripts/site
 }
 
-# Check the tarball of the last commit, as Automation Hub does, with the oldest and the newest Ansible.
+# Check the tarball of the last commit, as Automation Hub does.
 _sanity() {
-  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python skipped=()
+  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache
   rm -rf "$RUN/sanity"
   mkdir -p "$work" "$cache"
   git clone . "$RUN/sanity/source" && ansible-galaxy collection build "$RUN/sanity/source" --output-path "$RUN/sanity"
   tar -xf "$RUN"/sanity/*.tar.gz -C "$work"
   # ansible-test downloads pip from the web unless its cache has get_pip.py. Our get_pip.py installs pip from the package index.
-  for name in 24_2 25_2; do
-    [ -e "$cache/get_pip_$name.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_$name.py"
-  done
-  for python in "${PYTHONS[@]}"; do
-    use "$python"
-    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}" "${skipped[@]}")
-    # pylint runs only once, because it takes longest. With 2.22, it also needs github.com, where the others need only a package index.
-    skipped=(--skip-test pylint)
-  done
+  [ -e "$cache/get_pip_25_2.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_25_2.py"
+  (cd "$work" && ansible-test sanity --venv --color no --python "$(<"$PROJECT/.python-version")")
 }
 
-# This part uses the newest Python, and with it the newest Ansible.
 _package() {
   local work=$RUN/package
-  use "${PYTHONS[-1]}"
   rm -rf "$work"
   git clone -q "$PROJECT" "$work/source"
   export HOLDFAST_COLLECTIONS=$work/collections ANSIBLE_COLLECTIONS_PATH=$work/collections

@@ -86,52 +86,37 @@ _install() {
   return "$status"
 }
 
-# interpreters VERSION...: print those of these Pythons that are installed, one a line: VERSION PATH. For each version, prefer the system's own.
-interpreters() {
-  local version path
-  for version in "$@"; do
-    for path in "/usr/bin/python$version" "$(command -v "python$version" || true)" \
-                "${PYENV_ROOT:-$HOME/.pyenv}"/versions/"$version".*/bin/"python$version"; do
-      if [ -x "$path" ] && "$path" -c 'import ensurepip, venv' 2>/dev/null &&
-         [ "$("$path" -c 'import sys; print("%d.%d" % sys.version_info[:2])' 2>/dev/null)" = "$version" ]; then
-        printf '%s %s\n' "$version" "$path"
-        break
-      fi
-    done
-  done
+# need_python: stop unless the Python of .python-version is in PATH. pyenv reads this file too.
+need_python() {
+  local version
+  version=$(<.python-version)
+  PYTHON=python$version
+  "$PYTHON" -c 'import ensurepip' 2>/dev/null || die "this needs Python $version with venv, and no such $PYTHON is in PATH.
+To get it: install uv (https://docs.astral.sh/uv), and run: uv python install $version
+If you have it, and sudo has changed PATH, run: sudo env \"PATH=\$PATH\" $0"
 }
 
-# virtual_environment NAME PYTHON LOCK...: create or update .venv-NAME from the lock files, and set VENV to it.
-virtual_environment() {
-  export VENV=$PROJECT/.venv-$1
-  exclusively _update_environment "${@:2}"
+# use_packages LOCK...: install the packages of these lock files into .venv, and put it first in PATH.
+use_packages() {
+  VENV=$PROJECT/.venv
+  exclusively _update_environment "$@"
+  PATH=$VENV/bin:$PATH
 }
 
 _update_environment() {
-  local python=$1 wanted
-  shift
-  wanted=$(cat "$@" | sha256sum | cut -d' ' -f1)
+  local lock copy
   # An environment without pip is what an interrupted run has left.
-  [[ -x $VENV/bin/python && -x $VENV/bin/pip ]] || "$python" -m venv --clear "$VENV"
-  [ "$(cat "$VENV/.holdfast-lock" 2>/dev/null)" = "$wanted" ] && return 0
-  step "install the locked Python packages into ${VENV##*/}" _fill "$wanted" "$@"
-}
-
-_fill() {
-  local wanted=$1 lock arguments=()
-  shift
-  for lock in "$@"; do arguments+=(-r "$lock"); done
-  "$VENV/bin/python" -m pip install -q --disable-pip-version-check uv==0.13.9
-  # uv is much faster, but it does not read pip's configuration. If the index is configured only there, use pip.
-  "$VENV/bin/uv" pip install -q --python "$VENV/bin/python" --require-hashes "${arguments[@]}" ||
-    "$VENV/bin/python" -m pip install -q --require-hashes "${arguments[@]}"
-  printf '%s\n' "$wanted" >"$VENV/.holdfast-lock"
+  [[ -x $VENV/bin/$PYTHON && -x $VENV/bin/pip ]] || "$PYTHON" -m venv --clear "$VENV"
+  for lock in "$@"; do
+    copy=$VENV/installed-${lock//\//-}
+    cmp --silent "$lock" "$copy" && continue
+    step "install the Python packages of $lock" "$VENV/bin/pip" install --no-compile --require-hashes -r "$lock"
+    cp "$lock" "$copy"
+  done
 }
 
 # For age, the daemon starts another Python process, which must find ssod without PYTHONPATH.
-need_ssod() { "$VENV/bin/python" -I -c 'import ssod' 2>/dev/null || exclusively step "install ssod" _install_ssod; }
-
-_install_ssod() { "$VENV/bin/uv" pip install -q --python "$VENV/bin/python" --no-deps -e daemon || "$VENV/bin/pip" install -q --no-deps -e daemon; }
+need_ssod() { python -I -c 'import ssod' 2>/dev/null || exclusively step "install ssod" pip install --no-deps -e daemon; }
 
 # Make Ansible use the checkout as the collection holdfast.sso, through a link in the folder `collections`. Do not name this folder in
 # ansible.cfg: ansible-galaxy would install into it, and fail at the link.
