@@ -25,9 +25,7 @@ class Authority:
         self.certificate = _sign(self.name, self.key, signer or self, [(x509.BasicConstraints(ca=True, path_length=None), True)])
 
 
-def _sign(
-    name: x509.Name, key: ec.EllipticCurvePrivateKey, signer: Authority, extensions: list[tuple[x509.ExtensionType, bool]]
-) -> x509.Certificate:
+def _sign(name: x509.Name, key: ec.EllipticCurvePrivateKey, signer: Authority, extensions: list[tuple[x509.ExtensionType, bool]]) -> x509.Certificate:
     now = datetime.datetime.now(datetime.UTC)
     builder = (
         x509.CertificateBuilder()

@@ -16,9 +16,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 DIRECTORY = "rclone.d"
 DIRECTORY_ON_SERVERS = "/etc/ssod/rclone.d"
 CA = "ca.pem"  # no setting of a remote names it. ssod gives it to rclone
-PATH_SETTING_PATTERN = re.compile(
-    r"^[ \t]*(\w+_file|client_certificate_path)[ \t]*[=:][ \t]*[\"`]?([/~$].*?)[\"`]?\s*$", re.MULTILINE
-)
+PATH_SETTING_PATTERN = re.compile(r"^[ \t]*(\w+_file|client_certificate_path)[ \t]*[=:][ \t]*[\"`]?([/~$].*?)[\"`]?\s*$", re.MULTILINE)
 # rclone sets this variable to the directory of its configuration, which is not the same on a server and in a recovery.
 OWN_FILE_PATTERN = re.compile(r"\$(?:RCLONE_CONFIG_DIR|\{RCLONE_CONFIG_DIR\})/rclone\.d/(\w[\w.+@-]*)")
 
@@ -44,7 +42,5 @@ class ActionModule(ControlNodeAction):
         paths = [os.path.join(directory, name) for name in sorted(names)]
         for path in paths:
             if not os.path.isfile(path):
-                self._display.warning(
-                    f"{config} names {path}, which is missing. Servers keep their copies, but new hosts and a recovery need this file"
-                )
+                self._display.warning(f"{config} names {path}, which is missing. Servers keep their copies, but new hosts and a recovery need this file")
         return {"names": sorted(names), "paths": [path for path in paths if os.path.isfile(path)]}

@@ -129,8 +129,7 @@ class ActionModule(ControlNodeAction):
         newer = [digest for host in compared.hosts for digest in host.state.trusted] if "ca" in compared.verdict.old_parts else []
         node = inspect_control_node(options | {"known": [*options["known"], *newer]}, files)
         hosts = [
-            _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
-            for name, each in results.items()
+            _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"]) for name, each in results.items()
         ]
         return ownership.check_host_ownership(node, hosts)
 

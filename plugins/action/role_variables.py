@@ -108,7 +108,7 @@ def variable_range_errors(name: str, value: t.Any) -> list[str]:
     minimum, maximum = VARIABLE_RANGES[name]
     try:
         is_allowed = minimum <= int(value) <= maximum
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return []
     return [] if is_allowed else [f"{name} is {value}: use {minimum} to {maximum}"]
 

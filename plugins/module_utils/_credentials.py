@@ -113,9 +113,7 @@ def parse_age_identity(content: bytes, path: str) -> str:
     """The only identity in a file of age-keygen."""
     identities = find_identities(content)
     if not identities:
-        raise _unusable_credential_error(
-            path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1"
-        )
+        raise _unusable_credential_error(path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1")
     if len(identities) > 1:
         raise _unusable_credential_error(path, f"it holds {len(identities)} identities", "name a file with one of them")
     return identities[0]

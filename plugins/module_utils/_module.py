@@ -20,8 +20,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
-# Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
-Fields = t.Dict[str, t.Any]
+Fields = dict[str, t.Any]
 
 # Shorter values are not removed from a module's result. Without "5432" or "m1", its messages would be unreadable.
 MIN_MASKED_SECRET_LENGTH = 8

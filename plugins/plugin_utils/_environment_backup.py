@@ -23,9 +23,7 @@ def next_dump_name(now: datetime.datetime, earlier: t.Iterable[str]) -> str:
     """The name of a dump's directory: the time. It sorts after the `earlier` names, even if the clock is or was wrong."""
     for name in earlier:
         with contextlib.suppress(ValueError, OverflowError):
-            now = max(
-                now, datetime.datetime.strptime(name, _NAME_FORMAT).replace(tzinfo=datetime.UTC) + datetime.timedelta(seconds=1)
-            )
+            now = max(now, datetime.datetime.strptime(name, _NAME_FORMAT).replace(tzinfo=datetime.UTC) + datetime.timedelta(seconds=1))
     return now.strftime(_NAME_FORMAT)
 
 
@@ -66,9 +64,7 @@ class Pair:
     def errors(self, copy_sha256: str) -> list[str]:
         """Every reason not to keep the pair. A damaged copy also fails the test, so that is no further reason."""
         if copy_sha256 != self.dump["sha256"]:
-            return [
-                f"{self.dump_path} differs from the dump on {self.dump['host']}: run this again. If it happens again, check the disks"
-            ]
+            return [f"{self.dump_path} differs from the dump on {self.dump['host']}: run this again. If it happens again, check the disks"]
         if "proof" not in self.proof:
             return [
                 f"the backup {os.path.basename(self.secret['path'])} does not open the dump that was made before it, so nothing was kept of"

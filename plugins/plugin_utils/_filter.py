@@ -12,10 +12,8 @@ import functools
 import inspect
 import typing as t
 
-Arguments = t.TypeVar("Arguments")
 
-
-def make_jinja_filter(
+def make_jinja_filter[Arguments](
     arguments: t.Callable[..., Arguments], function: t.Callable[[Arguments], t.Any], renamed: t.Mapping[str, str] | None = None
 ) -> t.Callable[..., t.Any]:
     """The fields of `arguments` are the filter's arguments. Playbooks can pass them by position, so add new fields at the end.

@@ -22,7 +22,6 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
-Result = t.TypeVar("Result")
 
 MIN_LOGIN_SECONDS = 30
 QUICK_SECONDS = 3
@@ -35,7 +34,7 @@ UNFINISHED_LOGIN = re.compile(rf"timed out during banner exchange|Connection to 
 
 def configured_seconds(host: str, hostvars: HostVars) -> int:
     """The user's own timeout for this host: from the inventory, --timeout, the environment or ansible.cfg."""
-    variables = hostvars[host] if host in hostvars else {}  # noqa: SIM401  Ansible's `get` ignores the default
+    variables = hostvars[host] if host in hostvars else {}  # Ansible's `get` ignores the default
     if seconds := variables.get("ansible_ssh_timeout") or variables.get("ansible_timeout"):
         return int(seconds)
     ssh = connection_loader.get("ssh", class_only=True)
@@ -64,7 +63,7 @@ def task_timeout(*, host: str, hostvars: HostVars, at_least: int = 0) -> int:
     return max(at_least, first_attempt + login_seconds(host, hostvars) + MODULE_SECONDS)
 
 
-def ask_patiently(action: ActionBase, ask: t.Callable[[], Result], task_vars: t.Mapping[str, t.Any] | None) -> Result:
+def ask_patiently[Result](action: ActionBase, ask: t.Callable[[], Result], task_vars: t.Mapping[str, t.Any] | None) -> Result:
     """Return the result of `ask`. If a short limit ends a login that has begun, ask again with the limit for a host that is needed."""
     connection, variables = action._connection, task_vars or {}
     began, has_reconnected = time.monotonic(), False

@@ -95,7 +95,7 @@ def _list_possible_delegates(delegate_to: str, task_vars: Variables) -> dict[str
     """
     names = [*task_vars["groups"]["all"], "localhost"] if "{" in delegate_to else [delegate_to]
     hostvars = task_vars["hostvars"]
-    return {name: hostvars[name] if name in hostvars else {} for name in names}  # noqa: SIM401  `get` ignores its default
+    return {name: hostvars[name] if name in hostvars else {} for name in names}
 
 
 def _read_keywords(play_or_task: Play | Task) -> Variables:

@@ -59,7 +59,7 @@ def list_address_changes(*, present: str, servers: t.Sequence[str], hostvars: Ho
 
     try:
         old = by_server(json.loads(present))
-    except (ValueError, LookupError, TypeError):  # the role replaces a missing or damaged file
+    except ValueError, LookupError, TypeError:  # the role replaces a missing or damaged file
         return []
     return compare_server_lists(old=old, new=by_server(list_targets(servers=servers, hostvars=hostvars, environment="")))
 

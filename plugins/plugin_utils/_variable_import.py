@@ -96,7 +96,7 @@ def find_unused_definitions(
     def is_used(name: str, value: object) -> bool:
         try:
             plain = _to_plain(value)
-        except (AnsibleError, _Unfit):
+        except AnsibleError, _Unfit:
             return False
         if _has_template(value):  # its values are elsewhere, or the hosts have them
             return bool(list_owners(name))

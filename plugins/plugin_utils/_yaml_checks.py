@@ -55,11 +55,7 @@ def text_option_yaml_errors(options: t.Mapping[str, t.Any], names: t.Iterable[st
     errors = []
     for name in names:
         for label, value in _flatten_with_labels(name, options.get(name)):
-            reason = (
-                "is read as a boolean by YAML"
-                if isinstance(value, bool)
-                else _yaml_conversion_error(value, read) or _yaml_truncation_error(value, read)
-            )
+            reason = "is read as a boolean by YAML" if isinstance(value, bool) else _yaml_conversion_error(value, read) or _yaml_truncation_error(value, read)
             reason = reason or _curly_quotes_error(value, read)
             if isinstance(value, str) and has_lost_backslash(value, is_line=name in _SINGLE_LINE_OPTIONS):
                 reason = r"has a control character, because YAML reads a \ in double quotes as an escape: use single quotes"
@@ -75,11 +71,7 @@ def text_variable_yaml_errors(name: str, value: t.Any, read: FileReader) -> list
     for label, each in _flatten_with_labels(name, value):
         # In a dictionary, such as a fence agent's parameters, a boolean may be intended.
         if isinstance(each, (bool, dict)) and not isinstance(value, dict):
-            reason = (
-                "is read as a boolean by YAML"
-                if isinstance(each, bool)
-                else "is read as a dictionary by YAML, because of the space after its colon"
-            )
+            reason = "is read as a boolean by YAML" if isinstance(each, bool) else "is read as a dictionary by YAML, because of the space after its colon"
         else:
             reason = _yaml_conversion_error(each, read) or _curly_quotes_error(each, read) or _ini_comment_error(each, read)
         if isinstance(each, str) and has_invisible_character(each):
@@ -92,11 +84,7 @@ def number_variable_yaml_errors(name: str, value: t.Any, read: FileReader) -> li
     """Like `text_option_yaml_errors`, for a role's variable that should be a number."""
     sources = [each for each in _value_source_texts(value, read) if isinstance(value, (int, float)) and _NUMBER_START_PATTERN.match(each)]
     is_changed = sources and all(map(_OCTAL_OR_BASE_60.match, sources))
-    return (
-        [f"{name}{_format_value_location(value)} is a different number in YAML, because it begins with 0 or has a colon"]
-        if is_changed
-        else []
-    )
+    return [f"{name}{_format_value_location(value)} is a different number in YAML, because it begins with 0 or has a colon"] if is_changed else []
 
 
 def misspelled_name_errors(given: t.Iterable[t.Any], known: t.Collection[str], prefix: str = "") -> list[str]:
@@ -105,10 +93,7 @@ def misspelled_name_errors(given: t.Iterable[t.Any], known: t.Collection[str], p
     for name in map(str, given):
         if name not in known:
             nearest = difflib.get_close_matches(name, known, 1)
-            errors.append(
-                f"{prefix}{name} does not exist: "
-                + (f"did you mean {nearest[0]}?" if nearest else f"use {', '.join(sorted(known))}")
-            )
+            errors.append(f"{prefix}{name} does not exist: " + (f"did you mean {nearest[0]}?" if nearest else f"use {', '.join(sorted(known))}"))
     return errors
 
 
@@ -158,7 +143,7 @@ def _value_source_texts(value: t.Any, read: FileReader) -> list[str]:
         return []
     try:
         texts = [read(origin.path)] if origin.path else context.CLIARGS.get("extra_vars") or ()
-    except (AnsibleError, OSError):
+    except AnsibleError, OSError:
         return []
     return [line[origin.col_num - 1 :] for text in texts for line in text.splitlines()[origin.line_num - 1 :][:1]]
 
@@ -170,7 +155,7 @@ def _ini_inventory_line(value: t.Any, read: FileReader) -> str | None:
         return None
     try:
         return read(origin.path).splitlines()[origin.line_num - 1]
-    except (AnsibleError, OSError, IndexError):
+    except AnsibleError, OSError, IndexError:
         return None
 
 
@@ -220,11 +205,7 @@ def _curly_quotes_error(value: t.Any, read: FileReader) -> str | None:
 def _ini_comment_error(value: t.Any, read: FileReader) -> str | None:
     """Why a text includes the comment after it. In an INI inventory, Ansible recognizes such comments only in the lines of hosts."""
     line = _ini_inventory_line(value, read) if isinstance(value, str) and _INI_COMMENT.search(value) else None
-    return (
-        "includes the comment after it: write the comment on a line of its own"
-        if line and line.rstrip().endswith(value.rstrip())
-        else None
-    )
+    return "includes the comment after it: write the comment on a line of its own" if line and line.rstrip().endswith(value.rstrip()) else None
 
 
 class YamlCheckingAction(NormalAction):

@@ -11,7 +11,7 @@ from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from . import access, bmc, cgroups, disks, images, machines, network
 from .errors import HostFailed, UsageError
@@ -29,9 +29,6 @@ from .system import (
     wait_until,
     write,
 )
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 READY_TIMEOUT = 180.0
 STOP_TIMEOUT = 90.0
@@ -122,16 +119,11 @@ class Environment:
         number = self._register_hosts(specs.hosts)
         pairs = sorted({(host.release, host.layers) for host in self.hosts if not host.image})
         built = dict(zip(pairs, _parallel(lambda pair: images.build_image(*pair), pairs), strict=True))
-        self.hosts = tuple(
-            host if host.image else replace(host, image=tuple(map(str, built[host.release, host.layers])))
-            for host in self.hosts
-        )
+        self.hosts = tuple(host if host.image else replace(host, image=tuple(map(str, built[host.release, host.layers]))) for host in self.hosts)
         self._save()
         access.make_key(self.directory / "key", f"testhosts {self.name}")
         keys = {host.name: access.make_key(self._host_dir(host) / "ssh_host_ed25519_key", host.name) for host in self.hosts}
-        known = [
-            (host.name, f"{host.address},{network.ipv6_of(host.address)}", " ".join(keys[host.name].split()[:2])) for host in self.hosts
-        ]
+        known = [(host.name, f"{host.address},{network.ipv6_of(host.address)}", " ".join(keys[host.name].split()[:2])) for host in self.hosts]
         access.write_known_hosts(self.directory, known)
         if self.redfish:
             bmc.start(self.directory, str(network.network_of(number)[1]))
@@ -443,7 +435,7 @@ def _describe_host(host: Host | HostSpec) -> str:
     return "+".join((host.release, *host.layers)) + disk + user + (f", {host.locale}" if host.locale else "")
 
 
-def _parallel(act: Callable[[T], R], items: Iterable[T]) -> list[R]:
+def _parallel[T, R](act: Callable[[T], R], items: Iterable[T]) -> list[R]:
     """Run all calls at the same time. After the first failure or an interrupt, the other calls stop waiting."""
     with ThreadPoolExecutor(max_workers=16) as pool:
         futures = [pool.submit(act, item) for item in items]

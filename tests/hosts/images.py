@@ -11,10 +11,7 @@ from .machines import kill_machine
 from .system import lock, mount_overlay, remove_tree, run, step
 
 RELEASES = ("trixie", "bookworm")
-BASE = (
-    "systemd,systemd-sysv,dbus,python3,python3-apt,iproute2,sudo,ca-certificates,"
-    "openssh-server,iputils-ping,procps,logrotate"
-)
+BASE = "systemd,systemd-sysv,dbus,python3,python3-apt,iproute2,sudo,ca-certificates,openssh-server,iputils-ping,procps,logrotate"
 # The packages of each layer, in the order in which layers are stacked. A layer may depend on any earlier layer in this list.
 LAYERS: dict[str, tuple[str, ...]] = {
     "postgresql": ("postgresql", "python3-cryptography"),

@@ -31,10 +31,7 @@ def supervisors() -> dict[Path, int]:
             root = Path(arguments[arguments.index("-D") + 1])
             found.setdefault(root, {})[process] = _parent(process)
     # nspawn forks during setup. The process that remains is the one whose parent is not nspawn.
-    return {
-        root: next((process for process, parent in family.items() if parent not in family), min(family))
-        for root, family in found.items()
-    }
+    return {root: next((process for process, parent in family.items() if parent not in family), min(family)) for root, family in found.items()}
 
 
 def supervisor(root: Path) -> int | None:
@@ -45,10 +42,7 @@ def supervisor(root: Path) -> int | None:
 def is_on(root: Path) -> bool:
     """Whether the machine has power. It may also be rebooting."""
     supervising = ["/bin/sh", "-c", SUPERVISE, JOIN, str(_power_switch_file(root))]
-    return any(
-        arguments[:5] == supervising or (_is_nspawn(arguments) and str(root) in arguments)
-        for _process, arguments in command_lines()
-    )
+    return any(arguments[:5] == supervising or (_is_nspawn(arguments) and str(root) in arguments) for _process, arguments in command_lines())
 
 
 def leader(root: Path) -> int | None:

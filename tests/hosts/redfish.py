@@ -111,7 +111,7 @@ class _Handler(BaseHTTPRequestHandler):
         try:
             reset_type = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))))["ResetType"]
             handler = _RESETS[reset_type]
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             return _error_response(HTTPStatus.BAD_REQUEST, f"ResetType must be one of {', '.join(_RESETS)}")
         handler(environment, host)
         self._record(host.name, reset_type)

@@ -43,9 +43,7 @@ def require_setup() -> None:
 
 def run(command: Sequence[str], *, check: bool = True) -> subprocess.CompletedProcess[str]:
     """Run a program to its end and capture its output. Raises HostFailed with the output if the program fails."""
-    done = subprocess.run(
-        list(command), check=False, text=True, errors="replace", capture_output=True, stdin=subprocess.DEVNULL
-    )
+    done = subprocess.run(list(command), check=False, text=True, errors="replace", capture_output=True, stdin=subprocess.DEVNULL)
     if check and done.returncode != 0:
         output = "\n".join((done.stdout + done.stderr).strip().splitlines()[-15:])
         raise HostFailed(f"`{' '.join(command)}` ended with {done.returncode}:\n{output}")

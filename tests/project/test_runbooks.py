@@ -98,6 +98,4 @@ def test_runbook_output_check_reports_missing_lines() -> None:
     printed = "m1   attached    active   yes\nok\n"
     lines = [block.text for block in runbooks.blocks("master-lost") if block.heading == "What it prints"]
     assert lines
-    assert set(runbooks.missing_output("master-lost", printed)) == {line for text in lines for line in text.splitlines()} - {
-        "... attached active ... yes"
-    }
+    assert set(runbooks.missing_output("master-lost", printed)) == {line for text in lines for line in text.splitlines()} - {"... attached active ... yes"}

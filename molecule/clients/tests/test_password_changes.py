@@ -100,9 +100,7 @@ def test_value_that_is_discarded_while_a_run_sets_it_comes_back(env: Environment
     run_with_fault(env, target, tmp_path, lambda: env.ssh("m1", "ssoctl config discard orders postgresql --force --yes"))
 
 
-def test_run_ends_through_another_server_if_its_own_loses_power(
-    env: Environment, target: Target, tmp_path: Path, write_inventory: Callable[..., Path]
-) -> None:
+def test_run_ends_through_another_server_if_its_own_loses_power(env: Environment, target: Target, tmp_path: Path, write_inventory: Callable[..., Path]) -> None:
     """The standby must be the first server, because nobody replaces a master here."""
     try:
         with env.using(inventories=[write_inventory("standby-first", {}, sso_servers=["m2"]), *env.inventories]):

@@ -90,9 +90,7 @@ def test_lost_value_is_served_until_somebody_decides(_run: int, route: str, env:
 
 
 @pytest.mark.parametrize("route", ["direct"], indirect=True)
-def test_synchronous_mode_loses_no_acknowledged_write(
-    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
-) -> None:
+def test_synchronous_mode_loses_no_acknowledged_write(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
     """The replica stops receiving before the power cut. Without this mode, the writes of that time are acknowledged and lost."""
     with patroni.synchronous_mode():
         env.api("s1", "PUT", CONFIG, {"properties": {"password": "replicated"}})
@@ -111,9 +109,7 @@ def test_synchronous_mode_loses_no_acknowledged_write(
 
 
 @pytest.mark.parametrize("route", ["pgbouncer"], indirect=True)
-def test_lost_change_of_master_is_repaired_by_a_takeover(
-    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
-) -> None:
+def test_lost_change_of_master_is_repaired_by_a_takeover(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
     standby = env.master_and_standby()[1]
     recording = probes.record()
     patroni.stop_replication()
@@ -127,9 +123,7 @@ def test_lost_change_of_master_is_repaired_by_a_takeover(
 
 
 @pytest.mark.parametrize("route", ["direct"], indirect=True)
-def test_lost_rotation_stops_encryption_until_the_repair(
-    _run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report
-) -> None:
+def test_lost_rotation_stops_encryption_until_the_repair(_run: int, route: str, env: Environment, patroni: Patroni, probes: Probes, report: Report) -> None:
     """A person must repair this. So the time counts from the beginning of the repair."""
     master = env.master_and_standby()[0]
     recording = probes.record()

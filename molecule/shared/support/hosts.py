@@ -164,7 +164,7 @@ class Hosts:
                 connection.connect(str(self._forwarded_socket(host)))
                 connection.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
                 response = parse_response(b"".join(iter(lambda: connection.recv(65536), b"")))
-            except (OSError, HostError):
+            except OSError, HostError:
                 return None
         return response if response[0] != 403 else None
 

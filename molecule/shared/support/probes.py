@@ -212,11 +212,7 @@ class Requests:
 
     def first_claim(self, host: str, after: float) -> float:
         """When a host first answered that it is the active master."""
-        claims = (
-            line["answered"]
-            for line in self.lines[host]
-            if line["op"] == "master" and line["asked"] >= after and line.get("mastership") == "active"
-        )
+        claims = (line["answered"] for line in self.lines[host] if line["op"] == "master" and line["asked"] >= after and line.get("mastership") == "active")
         found = min(claims, default=None)
         assert found is not None, f"{host} never claimed to be the master"
         return found

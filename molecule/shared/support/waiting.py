@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 TIMEOUT = 180.0
 
@@ -15,7 +12,7 @@ class WaitTimeout(AssertionError):
     """A condition did not become true."""
 
 
-def wait_for(condition: Callable[[], T | None], what: str, *, interval: float | None = None) -> T:
+def wait_for[T](condition: Callable[[], T | None], what: str, *, interval: float | None = None) -> T:
     """Return the condition's first true value."""
     deadline = time.monotonic() + TIMEOUT
     while True:

@@ -55,10 +55,7 @@ def test_files_of_rclone_follow_the_control_node(env: Environment, storage: Stor
     control, master = env.state / "control", env.master()
 
     def files() -> set[str]:
-        return {
-            " ".join(env.ssh(host, "cd /etc/ssod/rclone.d && stat --format='%n %a %U:%G' . *").split("\n")).strip()
-            for host in env.servers
-        }
+        return {" ".join(env.ssh(host, "cd /etc/ssod/rclone.d && stat --format='%n %a %U:%G' . *").split("\n")).strip() for host in env.servers}
 
     def expected(key: str) -> set[str]:
         return {". 750 root:ssod " + " ".join(f"{name} 640 root:ssod" for name in ("ca.pem", key, "known_hosts"))}

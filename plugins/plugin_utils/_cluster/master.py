@@ -76,8 +76,7 @@ def _errors(cluster: MasterCluster, status: str, offline: t.Sequence[str]) -> t.
         )
     if cluster.followed and f'<clone id="{cluster.followed}"' not in status:
         yield (
-            f"the cluster has no clone {cluster.followed} for the master to follow: name the promotable clone of PostgreSQL in"
-            " sso_cluster_database_resource"
+            f"the cluster has no clone {cluster.followed} for the master to follow: name the promotable clone of PostgreSQL in sso_cluster_database_resource"
         )
 
 

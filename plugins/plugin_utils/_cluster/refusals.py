@@ -78,8 +78,7 @@ def _group_errors(cluster: Cluster) -> t.Iterator[str]:
         yield f"{name} is in the groups sso_cluster and sso_quorum_device: the quorum device decides when a member is lost, and must not be lost with it"
     for name in sorted(set(cluster.members) - set(cluster.reached)):
         yield (
-            f"member {name} was not reached in this run: a cluster can only be formed with all its members. Make sure that it answers, and run"
-            " without --limit"
+            f"member {name} was not reached in this run: a cluster can only be formed with all its members. Make sure that it answers, and run without --limit"
         )
 
 

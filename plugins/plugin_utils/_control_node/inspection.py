@@ -87,7 +87,7 @@ def _other_environments_cas(files: ControlNodeFiles, control_dir: str, known: t.
         for path in glob.glob(f"{glob.escape(parent)}/*/pki/ca*.pem"):
             try:
                 digests = read_ca_fingerprints(files, path)
-            except (ControlNodeFileError, ValueError):
+            except ControlNodeFileError, ValueError:
                 continue  # it belongs to another environment, and does not matter here
             directories.update({digest: os.path.dirname(os.path.dirname(path)) for digest in digests if digest not in known})
     return directories

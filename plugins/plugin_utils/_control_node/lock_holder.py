@@ -21,7 +21,7 @@ def is_running(process: int) -> bool:
             os.kill(process, 0)
             return True
         return pathlib.Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()[0] != b"Z"
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
 
 

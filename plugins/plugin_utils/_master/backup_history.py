@@ -58,7 +58,7 @@ def parse_host_sources(contents: t.Mapping[str, bytes]) -> list[Source]:
         if path.endswith(".age"):
             try:
                 sources.append(_describe_backup(json.loads(contents.get(path + ABOUT_SUFFIX, b"")), base64.b64decode(contents[path])))
-            except (ValueError, binascii.Error):
+            except ValueError, binascii.Error:
                 continue
     return [each for each in sources if each]
 
@@ -71,7 +71,7 @@ def parse_history(content: bytes) -> Source | None:
             for each in document["periods"]
         ]
         return Source(str(document["environment_id"]), periods) if document["format"] == FORMAT else None
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 

@@ -164,7 +164,7 @@ def create_csr(key_pem: bytes) -> bytes:
     try:
         key: t.Any = load_pem_private_key(key_pem, None)
         return x509.CertificateSigningRequestBuilder(x509.Name([])).sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise CaError("the private key cannot be used: delete its file to get a new key") from None
 
 
@@ -265,7 +265,7 @@ def is_host_public_key(pem: bytes) -> bool:
     """Whether this is a public key of the kind that the role pki makes on hosts."""
     try:
         key = load_pem_public_key(pem)
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return False
     return isinstance(key, ec.EllipticCurvePublicKey) and key.curve.name == "secp256r1"
 

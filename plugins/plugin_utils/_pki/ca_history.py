@@ -55,7 +55,7 @@ def parse_ca_history(content: bytes) -> CaHistory | None:
         document = json.loads(content)
         _parse_time(document["changed_at"])
         return CaHistory(document["changed_at"], frozenset(map(str, document["authorities"]))) if document["format"] == FORMAT else None
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 

@@ -57,7 +57,7 @@ class PromotionPreflight:
     @property
     def variables(self) -> t.Mapping[str, t.Any]:
         """The host's variables. They are empty if its name is misspelled."""
-        return self.hostvars[self.host] if self.host in self.hostvars else {}  # noqa: SIM401  Ansible's `get` ignores the default
+        return self.hostvars[self.host] if self.host in self.hostvars else {}
 
     @property
     def environment(self) -> t.Mapping[str, t.Any]:

@@ -152,7 +152,7 @@ def _read_about(path: pathlib.Path) -> Document:
         with path.open("rb") as stream:
             stream.readline(200)
             about = json.loads(stream.readline(1 << 20))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     return about if isinstance(about, dict) else {}
 

@@ -85,7 +85,7 @@ class PositionLog:
     def read(self, key: str) -> Position | None:
         try:
             return Position(*json.loads(self._path(key).read_bytes()))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
 
     def advance(self, key: str, position: Position) -> None:

@@ -49,7 +49,7 @@ def load_tls_context(paths: CertificateFiles, files: ControlNodeFiles) -> ssl.SS
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # ca.pem may have an intermediate CA without its root
     try:
         context.load_verify_locations(cadata=ca.decode("ascii", "ignore"))
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         raise SsodError("no-certificate", f"{paths.ca} has no certificate in PEM", "copy ca.pem from the program's folder again") from None
     try:
         with _file_in_memory(certificate) as certificate_path, _file_in_memory(key) as key_path:

@@ -71,8 +71,7 @@ class RemoteReader(SsodClient):
         raise SsodUnreachable(
             "ssod-unreachable",
             "no SSO server can answer",
-            "see `ansible-playbook holdfast.sso.status`. If this control node reaches the servers at other addresses, list those in"
-            " sso_lookup_servers",
+            "see `ansible-playbook holdfast.sso.status`. If this control node reaches the servers at other addresses, list those in sso_lookup_servers",
             conditions=[f"{address}: {_describe(problem)}" for address, problem in problems.items()],
         )
 

@@ -67,9 +67,7 @@ class FakeMappings:
             raise Problem(404, "mapping-not-found")
         return self.mapping_document(unquote(principal), mapping)
 
-    def put_mapping(
-        self, application: str, principal: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any
-    ) -> dict[str, t.Any]:
+    def put_mapping(self, application: str, principal: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         existing = self.find_mapping(application, principal)
         if body.get("if_version", existing["version"] if existing else 0) != (existing["version"] if existing else 0):
             raise Problem(409, "version-conflict")
@@ -128,9 +126,7 @@ class FakeMappings:
             raise Problem(404, "unit-credential-not-found")
         return self.state["unit_credentials"][key]
 
-    def put_unit_credential(
-        self, application: str, unit: str, credential: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any
-    ) -> dict[str, t.Any]:
+    def put_unit_credential(self, application: str, unit: str, credential: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         declared = {field["name"] for field in self.get_application(application)["fields"]}
         if body["field"] not in declared:
             raise Problem(422, "invalid-value", f"{application} has no field {body['field']}")

@@ -140,8 +140,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         return [
             f"{method} {target}"
             for method, target, body in self.calls
-            if not read_only.match(f"{method} {target}")
-            and not (isinstance(body, dict) and (body.get("dry_run") or body.get("record") is False))
+            if not read_only.match(f"{method} {target}") and not (isinstance(body, dict) and (body.get("dry_run") or body.get("record") is False))
         ]
 
     # Requests ---------------------------------------------------------------------------------------------------------
@@ -492,9 +491,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "expires": {},
         }
 
-    def put_config(
-        self, application: str, name: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any
-    ) -> dict[str, t.Any]:
+    def put_config(self, application: str, name: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         declared = {field["name"] for field in self.get_application(application)["fields"]}
         desired = fake_mappings.decode_values(body, "properties") or {}
         undeclared = sorted({*desired, *body.get("generate", ())} - declared)

@@ -72,9 +72,7 @@ def test_a_new_dump_sorts_last_whatever_the_clock_says(earlier: list[str], expec
 
 
 def test_a_database_of_others_is_refused() -> None:
-    assert [error.partition(":")[0] for error in dump_errors("external", {"m1": {"skipped": True}})] == [
-        "sso_database_engine is external"
-    ]
+    assert [error.partition(":")[0] for error in dump_errors("external", {"m1": {"skipped": True}})] == ["sso_database_engine is external"]
 
 
 @pytest.mark.slow
@@ -109,8 +107,6 @@ def test_a_proved_pair_is_kept_in_private_files_with_a_manifest(tmp_path: pathli
     ("content", "proof", "reason"),
     [("damaged", {"proof": PROOF}, "differs from the dump on m1"), ("dump", {"refused": "key k2 is missing"}, "key k2 is missing")],
 )
-def test_a_damaged_copy_or_a_failed_proof_is_refused_once(
-    tmp_path: pathlib.Path, content: str, proof: dict[str, t.Any], reason: str
-) -> None:
+def test_a_damaged_copy_or_a_failed_proof_is_refused_once(tmp_path: pathlib.Path, content: str, proof: dict[str, t.Any], reason: str) -> None:
     assert keep(tmp_path, content, proof).count(reason) == 1
     assert not (tmp_path / "now").exists()

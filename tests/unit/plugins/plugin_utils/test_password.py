@@ -18,7 +18,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils import _password
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.tests.unit.plugins.action.test_ca_action import signing_request
 
-VALUE = "it's 4 \"Xq9\" ü/Zr7Kw2mB"
+VALUE = 'it\'s 4 "Xq9" ü/Zr7Kw2mB'
 
 
 def errors_for(path: Path, **changes: t.Any) -> list[str]:

@@ -194,9 +194,7 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
 
 
 @pytest.mark.medium
-@pytest.mark.parametrize(
-    ("entry_point", "refused"), [(None, []), ("password/main", ["sso_test"]), ("server/import_variables", ["sso_config.version"])]
-)
+@pytest.mark.parametrize(("entry_point", "refused"), [(None, []), ("password/main", ["sso_test"]), ("server/import_variables", ["sso_config.version"])])
 def test_variables_of_another_job_may_be_the_users_own(tmp_path: pathlib.Path, entry_point: str | None, refused: list[str]) -> None:
     (tmp_path / "a.yml").write_text("all: {hosts: {h1: {sso_test: no, sso_config: {version: 1.10}, sso_principal: 007, sso_newer_rows: }}}\n")
     task = {"holdfast.sso.role_variables": {"hosts": ["h1"], "entry_point": entry_point}}
