@@ -1,6 +1,6 @@
 ---
-# The lookups work from 2.16 on. The playbooks and roles refuse a version before 2.19.
-requires_ansible: ">=2.16.0"
+# The control node also needs Python 3.15, for which this file has no key.
+requires_ansible: ">=2.22.0"
 action_groups:
   sso:
     - application
@@ -29,27 +29,3 @@ action_groups:
     - sso_role_info
     - unit_credential
     - unit_credential_info
-plugin_routing:
-  filter:
-    addition_faults:
-      redirect: holdfast.sso.addition_errors
-    ca_goes_on:
-      redirect: holdfast.sso.ca_step_is_due
-    ca_step_faults:
-      redirect: holdfast.sso.ca_step_errors
-    environment_faults:
-      redirect: holdfast.sso.environment_errors
-    fence_faults:
-      redirect: holdfast.sso.fence_errors
-    fence_question:
-      redirect: holdfast.sso.fence_status_input
-    lost_master:
-      redirect: holdfast.sso.failover_plan
-    master_acts:
-      redirect: holdfast.sso.master_is_active
-    promotion_faults:
-      redirect: holdfast.sso.promotion_errors
-    recovery_faults:
-      redirect: holdfast.sso.recovery_errors
-    removal_faults:
-      redirect: holdfast.sso.removal_errors

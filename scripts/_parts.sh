@@ -145,6 +145,8 @@ _sanity() {
   tar -xf "$RUN"/sanity/*.tar.gz -C "$work"
   # ansible-test downloads pip from the web unless its cache has get_pip.py. Our get_pip.py installs pip from the package index.
   [ -e "$cache/get_pip_25_2.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_25_2.py"
+  # It also downloads a commit of dill from GitHub, for pylint. Take dill's release from the package index.
+  sed -i 's/^dill @ .*/dill/' "$VENV"/lib/*/site-packages/ansible_test/_data/requirements/sanity.pylint.txt
   (cd "$work" && ansible-test sanity --venv --color no --python "$(<"$PROJECT/.python-version")")
 }
 

@@ -24,9 +24,9 @@ jobs:
           - {name: quick, arguments: "", minutes: 30}
           - {name: ci, arguments: ci, minutes: 75}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}  # some tests check out earlier releases
-      - uses: mamba-org/setup-micromamba@v2  # it installs Docker Compose
+      - uses: mamba-org/setup-micromamba@v3  # it installs Docker Compose
         with: {init-shell: none}
       - uses: ./.github/actions/test
         with:
@@ -41,10 +41,10 @@ jobs:
       matrix:
         image: [docker.io/library/debian:13, docker.io/library/ubuntu:24.04, quay.io/rockylinux/rockylinux:9, quay.io/rockylinux/rockylinux:10]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - uses: actions/setup-python@v6
-        with: {python-version: "3.13"}
+      - uses: actions/setup-python@v7
+        with: {python-version-file: .python-version}
       - run: pip install -r requirements/dev.txt
       - run: sudo env "PATH=$PATH" "HOLDFAST_IMAGE=$IMAGE" molecule test -s containers
         env:
@@ -57,11 +57,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [slow-daemon, slow-collection, package, model, pythons, databases, rclone, unpinned]
+        part: [slow-daemon, slow-collection, package, model, oldest_python, databases, rclone, unpinned]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - uses: ./.github/actions/test
         with:
@@ -80,9 +80,9 @@ jobs:
                    lost_database, monitoring, patroni, restore,
                    runner, servers, snapshots, standby_promotion, store, upgrade]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: mamba-org/setup-micromamba@v2  # it installs the S3 server, and the programs of the stand-ins
+      - uses: mamba-org/setup-micromamba@v3  # it installs the S3 server, and the programs of the stand-ins
         if: matrix.scenario == 'snapshots' || matrix.scenario == 'distributions'
         with: {init-shell: none}
       - uses: ./.github/actions/test

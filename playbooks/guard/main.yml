@@ -16,6 +16,6 @@
     - name: Refuse an Ansible that is too old
       ansible.builtin.import_tasks:
         file: >-
-          {{ 'tasks/check.yml' if (ansible_version.major, ansible_version.minor) >= (2, 19) else undef() | mandatory(
-             'Holdfast needs ansible-core 2.19 or newer, and this is ' ~ ansible_version.full ~ '. To get it, run this with Python 3.11 or newer: '
-             ~ 'python3 -m venv ~/ansible-venv && . ~/ansible-venv/bin/activate && pip install "ansible-core>=2.19"') }}
+          {{ 'tasks/check.yml' if (ansible_version.major, ansible_version.minor) >= (2, 22) else undef() | mandatory(
+             'Holdfast needs Python 3.15 and ansible-core 2.22 on the control node, and this is ansible-core ' ~ ansible_version.full ~ '. To get them, '
+             ~ "run: uv tool install --python 3.15 --with ansible,pip 'ansible-core>=2.22' (docs/operations/requirements.md)") }}

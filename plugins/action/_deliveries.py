@@ -47,7 +47,7 @@ def parse_servers(config: str) -> dict[str, str]:
     """Return the address of each server in the text of a client.toml, by its name. A damaged text has none."""
     try:
         return {each["name"]: each["address"] for each in tomllib.loads(config).get("servers", ())}
-    except tomllib.TOMLDecodeError, KeyError:
+    except (tomllib.TOMLDecodeError, KeyError):
         return {}
 
 

@@ -26,7 +26,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_unused_definitions, find_variables
 
 NO_CERTIFICATE = "sso_lookup_certificate is not set, so the lookups work only on an SSO server (docs/guide/move-from-ansible-vault.md)"
-NATIVE_TYPES = "Plays with ansible-core before 2.19 need `jinja2_native = true` to get all types back."
 
 
 class ActionModule(ControlNodeAction):
@@ -69,9 +68,8 @@ class ActionModule(ControlNodeAction):
         for warning in found.warnings + unused + ([] if readers else [NO_CERTIFICATE]):
             Display().warning(warning)
         lines = list(found.lines.values())
-        notes = [NATIVE_TYPES] if any(" | from_" in line for line in lines) else []
         # A task would print them as JSON, with backslashes that nobody can paste.
-        Display().display("\n".join([*result["summary"], *notes, *self._offer_lines(lines, options["file"], files)]))
+        Display().display("\n".join([*result["summary"], *self._offer_lines(lines, options["file"], files)]))
         return {**result, "lines": lines}
 
     def _offer_lines(self, lines: list[str], path: str, files: ControlNodeFiles) -> list[str]:

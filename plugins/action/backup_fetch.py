@@ -21,7 +21,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refus
 
 class ActionModule(ControlNodeAction):
     _requires_connection = True
-    REQUIRED_PACKAGES = ()
     PATH_OPTIONS = ("directory",)
     SPEC = {
         "backup": {"type": "dict", "required": True},

@@ -37,7 +37,6 @@ INCOMPLETE_SUFFIX = ".part"
 
 
 class ActionModule(ControlNodeAction):
-    REQUIRED_PACKAGES = ()
     PATH_OPTIONS = ("directory",)
     SPEC = {
         "act": {"type": "str", "choices": ["begin", "keep"], "required": True},

@@ -14,7 +14,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import 
 
 
 class ActionModule(ControlNodeAction):
-    REQUIRED_PACKAGES = ()
     PATH_OPTIONS = ("control_dir", "pki_dir")
     SPEC = {"control_dir": {"type": "path", "required": True}, "pki_dir": {"type": "path", "required": True}}
 

@@ -46,7 +46,7 @@ class ActionModule(ServerInfoAction):
         path = f"{MEMORY}/holdfast-probe-{secrets.token_hex(8)}"
         try:
             self._transfer_data(path, "probe")
-        except AnsibleError, OSError:
+        except (AnsibleError, OSError):
             return False
         return bool(self._low_level_execute_command(f"rm {path}")["rc"] == 0)
 

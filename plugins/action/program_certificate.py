@@ -125,7 +125,7 @@ def _read_addresses(config: str) -> list[Address]:
     """The servers in a client.toml. A damaged file has none."""
     try:
         return [Address(*split_address(each["address"]), each["name"]) for each in tomllib.loads(config)["servers"]]
-    except ValueError, LookupError, TypeError:
+    except (ValueError, LookupError, TypeError):
         return []
 
 

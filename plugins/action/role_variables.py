@@ -108,7 +108,7 @@ def variable_range_errors(name: str, value: t.Any) -> list[str]:
     minimum, maximum = VARIABLE_RANGES[name]
     try:
         is_allowed = minimum <= int(value) <= maximum
-    except TypeError, ValueError, OverflowError:
+    except (TypeError, ValueError, OverflowError):
         return []
     return [] if is_allowed else [f"{name} is {value}: use {minimum} to {maximum}"]
 
@@ -136,7 +136,6 @@ class ActionModule(ControlNodeAction):
         "other_errors": {"type": "list", "elements": "str", "default": []},
         "entry_point": {"type": "str"},
     }
-    REQUIRED_PACKAGES = ()
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         self._specs, self._with_default = load_variable_specs(without=JOB_ENTRY_POINTS - {options["entry_point"]}), variables_with_default()

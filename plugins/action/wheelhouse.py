@@ -30,7 +30,6 @@ class ActionModule(ControlNodeAction):
         "archive": {"type": "path"},
         "for_client": {"type": "bool", "default": False},
     }
-    REQUIRED_PACKAGES = ()
     PATH_OPTIONS = ("cache", "archive")
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:

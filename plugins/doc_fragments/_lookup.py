@@ -60,10 +60,8 @@ notes:
   - A lookup never writes, and keeps no value. Each use of a variable with a lookup is one request.
   - A lookup does not show or log the values, and its errors name only fields. The task that uses a value must protect it too. Set
     C(no_log=true) on that task, and do not keep the value in a registered variable or a cached fact.
-  - From ansible-core 2.22 on, the values of masked fields and all credentials are hidden in the output of the rest of the run. This does not
+  - The values of masked fields and all credentials are hidden in the output of the rest of the run. This does not
     apply to values of fewer than four characters, to V(true), V(false) and V(null), or after a filter such as C(b64encode) has changed a value.
   - A value is always text. Ansible does not evaluate it as a template.
-  - The lookups work with ansible-core 2.16 or newer. Before 2.19, set C(jinja2_native), or else Ansible changes a value that looks like
-    JSON in a loop, a list or a dictionary.
   - In a test, the variable C(sso_mock_values) can take the place of the servers.
 """

@@ -64,7 +64,6 @@ with keeping_bytecode():
     from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
         flatten_lookup_terms,
         hide_values,
-        keep_as_text,
         require_field_value,
         set_lookup_options,
         ssod_client,
@@ -78,7 +77,7 @@ class LookupModule(LookupBase):
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         set_lookup_options(self, variables or {}, kwargs)
         with ssod_client(self, variables or {}) as api:
-            return [keep_as_text(self._look_up(api, term)) for term in flatten_lookup_terms(terms)]
+            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, application: str) -> t.Any:
         response = api.get("applications", application, "credentials")

@@ -4,7 +4,7 @@
 
 # Note that this module util is **PRIVATE** to the collection. It can change at any time.
 
-"""Tells ansible-core 2.22 and later which values to hide in the output of the rest of the run. With an older Ansible, this does nothing.
+"""Tells Ansible which values to hide in the output of the rest of the run.
 
 Ansible hides a registered text wherever it occurs, and cannot forget it. Variables and registered results keep the real value.
 """
@@ -13,12 +13,7 @@ from __future__ import annotations
 
 import typing as t
 
-try:
-    from ansible.module_utils.secrets import mask_secrets, register_secrets
-except ImportError:
-    CAN_HIDE_SECRETS = False
-else:
-    CAN_HIDE_SECRETS = True
+from ansible.module_utils.secrets import mask_secrets, register_secrets
 
 # Hiding "1" or "true" would garble host names, the recap and the JSON of every result. The gaps would also give the value away.
 MIN_HIDDEN_LENGTH = 4
@@ -27,8 +22,7 @@ JSON_WORDS = ("true", "false", "null")
 
 def hide_in_output(values: t.Iterable[str]) -> None:
     """Never pass a key: a module sends these values to the control node with its result."""
-    if CAN_HIDE_SECRETS:
-        register_secrets([each for each in values if len(each.strip()) >= MIN_HIDDEN_LENGTH and each.strip() not in JSON_WORDS])
+    register_secrets([each for each in values if len(each.strip()) >= MIN_HIDDEN_LENGTH and each.strip() not in JSON_WORDS])
 
 
 def list_texts(data: object) -> list[str]:
@@ -42,4 +36,4 @@ def list_texts(data: object) -> list[str]:
 
 def is_printed_intact(text: str) -> bool:
     """Whether Ansible would hide no part of the text."""
-    return not CAN_HIDE_SECRETS or mask_secrets(text) == text
+    return mask_secrets(text) == text

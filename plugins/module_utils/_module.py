@@ -50,7 +50,7 @@ class SsoModule(AnsibleModule):
     def _load_params(self) -> None:
         """Keep the values of secret dictionaries for `pop_secret_values`, and let Ansible see only their names.
 
-        From 2.22 on, Ansible would hide each value for the rest of the run, even the name of a user or the number 1.
+        Ansible would hide each value for the rest of the run, even the name of a user or the number 1.
         """
         super()._load_params()
         for name, option in self.argument_spec.items():
@@ -59,7 +59,7 @@ class SsoModule(AnsibleModule):
                 self.params[name] = dict.fromkeys(self.params[name])
 
     def _without_secrets(self, text: str) -> str:
-        """From 2.22 on, Ansible no longer removes `no_log_values` from a result."""
+        """Ansible does not remove `no_log_values` from a result."""
         for value in sorted(self.no_log_values, key=len, reverse=True):
             text = text.replace(value, "********")
         return text

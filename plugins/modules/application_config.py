@@ -170,7 +170,6 @@ import contextlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import explaining_old_server, parse_generation_rules
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
@@ -350,7 +349,7 @@ def main() -> None:
         required_if=[("state", "present", ("properties", "ciphertexts", "generate", "expires"), True)],
     )
     with module.reporting_errors():
-        unmasked = list_unmasked_fields(module) if CAN_HIDE_SECRETS and module.params["properties"] else []
+        unmasked = list_unmasked_fields(module) if module.params["properties"] else []
         values, rules = secret_values_body(module, "properties", unmasked), parse_generation_rules(module.params["generate"] or ())
         if module.params["state"] == "present" and not values and not rules and not module.params["expires"]:
             raise SsodError("invalid-value", "the task has no values, and `generate` is empty", "name a field in properties or generate")

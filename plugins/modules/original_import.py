@@ -164,10 +164,8 @@ def main() -> None:
     if module._diff:
         result["diff"] = {"prepared": "".join(f"{line}\n" for line in report["plan"])}
     for line in err.splitlines():
-        # Not removeprefix, because the host may have Python 3.8.
-        before, mark, warning = line.partition("ssoctl: warning: ")
-        if mark and not before:
-            module.warn(warning)
+        if line.startswith("ssoctl: warning: "):
+            module.warn(line.removeprefix("ssoctl: warning: "))
     module.exit_json(**result)
 
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import abc
 import contextlib
-import importlib.util
 import os
 import typing as t
 
@@ -27,7 +26,6 @@ class ControlNodeAction(ActionBase):
     _requires_connection = False
     SPEC: t.Mapping[str, t.Any] = {}
     SPEC_RULES: t.Mapping[str, t.Any] = {}
-    REQUIRED_PACKAGES: tuple[str, ...] = ("cryptography",)
     # Options with a path on the control node. A relative one begins at the directory in which the playbook was started.
     PATH_OPTIONS: tuple[str, ...] = ()
 
@@ -36,9 +34,6 @@ class ControlNodeAction(ActionBase):
         _unused, options = self.validate_argument_spec(argument_spec=dict(self.SPEC), **self.SPEC_RULES)
         result.update(changed=False)
         options.update({name: os.path.abspath(options[name]) for name in self.PATH_OPTIONS if options[name]})
-        for name in self.REQUIRED_PACKAGES:
-            if importlib.util.find_spec(name) is None:
-                raise AnsibleActionFail(f"the Python that runs Ansible has no package {name}: install it on this control node (pip install {name})")
         self._task_vars = task_vars or {}
         with self.reporting_errors():
             result.update(self.execute(options, ControlNodeFiles(AnsibleVault(self._loader))))

@@ -22,9 +22,8 @@ from ansible import constants as C
 from ansible.errors import AnsibleLookupError
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.lookup import LookupBase
-from ansible.release import __version__ as ansible_version
 from ansible.utils.display import Display
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS, hide_in_output, list_texts
+from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output, list_texts
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
@@ -36,9 +35,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Endpoint, list_endpoints
 
-if t.TYPE_CHECKING:
-    from ansible.parsing.dataloader import DataLoader
-    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues
+# Each import costs time in each task and host, and most lookups need none of these.
+lazy from ansible.parsing.dataloader import DataLoader
+lazy from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import MockValues, find_mock_values, refuse_mock_values
+lazy from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import find_real_host
+lazy from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
 
 LOOKUP_VARIABLES = ("sso_lookup_socket", "sso_lookup_certificate", "sso_lookup_key", "sso_lookup_ca", "sso_lookup_servers")
 
@@ -49,51 +50,17 @@ DEVELOPMENT_MARK_FILE = "holdfast-dev"
 _tls_contexts: dict[CertificateFiles, ssl.SSLContext] = {}
 
 
-def _parse_version(version: str) -> tuple[int, ...]:
-    return tuple(int(part) for part in version.split(".")[:2])
-
-
-def keep_as_text(value: t.Any) -> t.Any:
-    """Before 2.19, Ansible turns a text that looks like JSON or a truth value into that, unless the text has a type of its own."""
-    if _parse_version(ansible_version) >= (2, 19):
-        return value
-    from ansible.utils.native_jinja import NativeJinjaText
-
-    if not isinstance(value, str):
-        return {field: keep_as_text(each) for field, each in value.items()}
-    if (value.startswith(("{", "[")) or value in ("True", "False")) and not C.DEFAULT_JINJA2_NATIVE:
-        Display().warning(
-            f"a value of Holdfast looks like data. The lookup keeps it as text, but ansible-core {ansible_version} changes it in a loop, or in a"
-            " variable that is a list or a dictionary. To prevent that, set jinja2_native = true in ansible.cfg"
-        )
-    return NativeJinjaText(value)
-
-
-def require_supported_ansible(version: str) -> None:
-    """An older Ansible only warns about this collection."""
-    if _parse_version(version) < (2, 16):
-        raise AnsibleLookupError(
-            f"Holdfast's lookups need ansible-core 2.16 or newer, and this is {version}. To get it, run this with Python 3.11 or newer:"
-            ' python3 -m venv ~/ansible-venv && . ~/ansible-venv/bin/activate && pip install "ansible-core>=2.19"'
-        )
-
-
 def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], given: t.Mapping[str, t.Any]) -> None:
     """Set the options of the lookup. Evaluate templates in their variables, because Ansible does not do that here.
 
     Raises AnsibleLookupError for options that do not exist, which Ansible would ignore.
     """
-    require_supported_ansible(ansible_version)
     known = {name: lookup._templar.template(variables[name]) for name in LOOKUP_VARIABLES if name in variables}
     if given.get("socket"):  # it says more than a variable of the inventory
         known.pop("sso_lookup_certificate", None)
     lookup.set_options(var_options=known, direct=given)
     options = lookup.get_options().keys() - {"_terms"}
-    given = {name: each for name, each in given.items() if name != "wantlist"}  # before 2.19, `with_` passes it on
     if given.keys() - options:
-        # Each import costs time in each task and host.
-        from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
-
         raise AnsibleLookupError("; ".join(misspelled_name_errors(given, options, "the option ")))
 
 
@@ -132,9 +99,6 @@ def ssod_client(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> t.Itera
 
 
 def _find_mock_values(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> MockValues | None:
-    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import find_mock_values, refuse_mock_values
-    from ansible_collections.holdfast.sso.plugins.plugin_utils._mock_probe import find_real_host
-
     mock = find_mock_values(variables, lookup._templar.template)
     if mock and lookup.get_option("servers"):
         raise refuse_mock_values(["the option servers names an SSO server"])
@@ -194,8 +158,7 @@ def warn_if_cached(response: t.Mapping[str, t.Any]) -> None:
 
 def hide_values(values: t.Iterable[str]) -> None:
     """Hide each value in the output. If it is a stored list or dictionary, also hide what `from_json` or `from_yaml` takes out of it."""
-    if CAN_HIDE_SECRETS:
-        hide_in_output(text for value in values for text in (value, *_list_encoded_texts(value)))
+    hide_in_output(text for value in values for text in (value, *_list_encoded_texts(value)))
 
 
 def _list_encoded_texts(value: str) -> list[str]:

@@ -14,7 +14,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 
 PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
@@ -27,7 +26,7 @@ PUBLISHED = (
     ":(exclude)changelogs/fragments/.keep",
 )
 # Files that our tools leave in a clone.
-TOOL_FILES = (".venv-3.11/bin/python", "daemon/.mypy_cache/x.json", "daemon/build/lib/x.py", "daemon/src/ssod.egg-info/PKG-INFO", "reports/logs/unit.log")
+TOOL_FILES = (".venv/bin/python", "daemon/.mypy_cache/x.json", "daemon/build/lib/x.py", "daemon/src/ssod.egg-info/PKG-INFO", "reports/logs/unit.log")
 # Files that people keep in a clone.
 PRIVATE_FILES = (
     ".vault-password",
@@ -78,12 +77,12 @@ def test_no_page_or_script_installs_or_builds_from_a_working_tree() -> None:
 
 @pytest.mark.slow
 def test_two_scripts_complete_one_virtual_environment_that_an_interrupted_run_has_left(clone: Path) -> None:
-    subprocess.run([sys.executable, "-m", "venv", "--without-pip", clone / ".venv-x"], check=True)
-    command = ["bash", "-c", 'source scripts/_setup.sh; virtual_environment x "$0" /dev/null; "$VENV/bin/uv" --version', sys.executable]
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", clone / ".venv"], check=True)
+    command = ["bash", "-c", 'source scripts/_setup.sh; need_python; use_packages daemon/requirements-build.txt; python -c "import flit_core"']
     scripts = [subprocess.Popen(command, cwd=clone, stderr=subprocess.PIPE, text=True) for _index in range(2)]
     printed = "".join(each.communicate()[1] for each in scripts)
     assert [each.returncode for each in scripts] == [0, 0], printed
-    assert printed.count("install the locked Python packages") == 1
+    assert printed.count("install the Python packages") == 1
 
 
 def test_pages_name_every_collection_that_is_needed() -> None:
@@ -149,5 +148,5 @@ def test_installed_daemon_follows_the_guide_for_laptops(clone: Path, tmp_path: P
             done = subprocess.run(["sh", "-ec", variables + commands], env=environment, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
         finally:
             server.terminate()
-    expected = ["$REDACTED$" if CAN_HIDE_SECRETS else "correct horse", "correct horse"]
+    expected = ["$REDACTED$", "correct horse"]
     assert (done.returncode, re.findall(r"correct horse|\$REDACTED\$", done.stdout), server.returncode) == (0, expected, 0), done.stdout + done.stderr

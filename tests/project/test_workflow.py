@@ -15,10 +15,9 @@ IN_CI = ["database_cluster"]  # of standby_promotion, it leaves out the slow tes
 
 
 def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
-    """A link in molecule/ is another name of a scenario."""
     workflow = yaml.safe_load((PROJECT / ".github/workflows/test.yml").read_text())
     nightly = workflow["jobs"]["nightly"]["strategy"]["matrix"]["scenario"]
-    scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml") if not file.parent.is_symlink()]
+    scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml")]
     assert "package" in workflow["jobs"]["parts"]["strategy"]["matrix"]["part"], "it runs the scenario default"
     assert "molecule test -s containers" in workflow["jobs"]["containers"]["steps"][-1]["run"]
     assert sorted([*nightly, *IN_CI, "default", "containers"]) == sorted(scenarios)

@@ -13,12 +13,8 @@ inputs:
 runs:
   using: composite
   steps:
-    # Ubuntu 24.04 has Python 3.12. The tests need the versions of Debian 12 and 13.
-    - uses: actions/setup-python@v6
-      with:
-        python-version: |
-          3.13
-          3.11
+    - uses: actions/setup-python@v7
+      with: {python-version-file: .python-version}
 
     - name: Prepare the runner
       shell: bash
@@ -47,7 +43,7 @@ runs:
       shell: bash
       run: sudo mkdir -p reports && sudo chown -R "$USER" reports
 
-    - uses: actions/upload-artifact@v6
+    - uses: actions/upload-artifact@v7
       if: always()
       with:
         name: reports-${{ inputs.name }}

@@ -11,12 +11,7 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible.errors import AnsibleError
-
-try:
-    from ansible.template import trust_as_template
-except ImportError:
-    raise AnsibleError("deliveries need ansible-core 2.19 or newer. Only Holdfast's lookups work with this version") from None
+from ansible.template import trust_as_template
 from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Change, Request, plan_change, render_file

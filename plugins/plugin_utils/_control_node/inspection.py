@@ -16,11 +16,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_history import read_ca_fingerprints, read_known_cas
-
-try:
-    from cryptography import x509
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
+lazy from cryptography import x509
 
 
 def inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:

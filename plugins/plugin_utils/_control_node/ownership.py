@@ -14,12 +14,8 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, load_certificates
-
-try:
-    from cryptography import x509
-    from cryptography.hazmat.primitives import hashes
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
+lazy from cryptography import x509
+lazy from cryptography.hazmat.primitives import hashes
 
 # The names of CAs that any version of this collection has made.
 _HOLDFAST_CA_NAME_PATTERN = re.compile(r"Holdfast (?P<environment>.+) CA(?: \d{4}-\d\d-\d\d| [0-9a-f]{12})?")

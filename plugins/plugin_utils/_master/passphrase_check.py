@@ -18,13 +18,9 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, legacy_passphrases, single_line
-
-try:
-    from cryptography.exceptions import InvalidTag
-    from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
-    from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
-except ImportError:  # ControlNodeAction reports the missing package
-    Scrypt = None  # type: ignore[assignment,misc]
+lazy from cryptography.exceptions import InvalidTag
+lazy from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
+lazy from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
 
 # age refuses a work factor above 22, which needs 4 GiB of memory.
 _STANZA = re.compile(r"-> scrypt (?P<salt>[A-Za-z0-9+/]{22}) (?P<work_factor>[1-9]|1[0-9]|2[0-2])\n(?P<body>[A-Za-z0-9+/]{43})\n")

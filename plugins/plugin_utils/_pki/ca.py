@@ -20,21 +20,17 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates imp
     is_issued_by,
     public_key_der,
 )
-
-try:
-    from cryptography import x509
-    from cryptography.exceptions import UnsupportedAlgorithm
-    from cryptography.hazmat.primitives import hashes
-    from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
-    from cryptography.hazmat.primitives.serialization import (
-        Encoding,
-        NoEncryption,
-        PrivateFormat,
-        load_pem_private_key,
-        load_pem_public_key,
-    )
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
+lazy from cryptography import x509
+lazy from cryptography.exceptions import UnsupportedAlgorithm
+lazy from cryptography.hazmat.primitives import hashes
+lazy from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
+lazy from cryptography.hazmat.primitives.serialization import (
+    Encoding,
+    NoEncryption,
+    PrivateFormat,
+    load_pem_private_key,
+    load_pem_public_key,
+)
 
 # The validity of a certificate begins this long before it is issued. The clock of a host may be behind ours, by an hour or more if its time
 # zone is wrong. The host would then refuse a certificate that is valid only from now on.

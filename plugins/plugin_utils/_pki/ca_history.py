@@ -31,11 +31,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownersh
     environment_name_of_ca,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-
-try:
-    from cryptography import x509
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
+lazy from cryptography import x509
 
 FILE_NAME = "ca-history.json"
 FORMAT = "holdfast ca history 1"
@@ -152,8 +148,7 @@ def choose_crl(*, own: str, newer: str) -> str:
 
 
 def _written_at(crl: x509.CertificateRevocationList) -> datetime.datetime:
-    begins = crl.last_update_utc if hasattr(crl, "last_update_utc") else crl.last_update  # cryptography 42 has renamed it
-    return begins + ca.CERTIFICATE_BACKDATING
+    return crl.last_update_utc + ca.CERTIFICATE_BACKDATING
 
 
 def _load_if_possible(pem: bytes) -> list[x509.Certificate]:

@@ -11,11 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, is_issued_by
-
-try:
-    from cryptography import x509
-except ImportError:  # ControlNodeAction reports the missing package
-    x509 = None  # type: ignore[assignment]
+lazy from cryptography import x509
 
 Names = t.Sequence["x509.GeneralName"]
 

@@ -5,7 +5,7 @@ galaxy_info:
   author: Holdfast maintainers
   description: The master secret server, its secret and its backup
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
   platforms:
     - name: Debian
       versions: [bookworm, trixie]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Real plays show what Ansible prints. From 2.22 on, it hides Holdfast's secrets, and nothing else. With each version, the values stay usable."""
+"""Real plays show what Ansible prints. It hides Holdfast's secrets, and nothing else. The values stay usable."""
 
 from __future__ import annotations
 
@@ -15,13 +15,11 @@ import typing as t
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible.release import __version__ as ansible_version
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 pytestmark = pytest.mark.medium
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-HIDES = tuple(map(int, ansible_version.split(".")[:2])) >= (2, 22)
 STORED = {
     "host": "gateway.example.com",
     "password": "secret-of-lookup",
@@ -75,7 +73,7 @@ def test_secrets_are_hidden_in_later_tasks_and_other_values_are_not(rig: Rig, tm
     code, output = play(tmp_path, tasks, "-vvv", "--diff")
     assert code == 0, output
     secrets.append((tmp_path / "made").read_text().strip())
-    assert [each for each in secrets if each in output] == ([] if HIDES else secrets)
+    assert [each for each in secrets if each in output] == []
     assert [each for each in public if f"<{each}>" not in output] == []
     assert json.loads((tmp_path / "read").read_text())[0] == STORED
     assert rig.ssod.state["configs"]["payroll", "other"]["properties"] == {**properties, "digit": "1"}
@@ -93,7 +91,7 @@ def import_variable(rig: Rig, directory: pathlib.Path, value: str, file: str, *a
 
 @pytest.mark.slow
 @pytest.mark.needs("user namespaces")
-@pytest.mark.parametrize(("value", "is_printed"), [("somebody", True), ("billing", not HIDES)])
+@pytest.mark.parametrize(("value", "is_printed"), [("somebody", True), ("billing", False)])
 class TestImportedLines:
     def test_lines_are_in_the_file_and_are_printed_only_intact(self, rig: Rig, tmp_path: pathlib.Path, value: str, is_printed: bool) -> None:
         code, output = import_variable(rig, tmp_path, value, "lines")

@@ -231,12 +231,12 @@ def test_listing_needs_no_inventory(node: ControlNode, option: str) -> None:
 
 
 def test_old_ansible_is_refused_before_the_roles_are_read(node: ControlNode) -> None:
-    code, printed = node.run("holdfast.sso.site --syntax-check", version="2.18.9")
-    assert code != 0 and "needs ansible-core 2.19 or newer, and this is 2.18.9. To get it" in printed, printed
+    code, printed = node.run("holdfast.sso.site --syntax-check", version="2.21.7")
+    assert code != 0 and "ansible-core 2.22 on the control node, and this is ansible-core 2.21.7. To get them" in printed, printed
 
 
 @pytest.mark.parametrize("lookup", ["config", "credential"])
 def test_lookup_refuses_an_old_ansible(node: ControlNode, lookup: str) -> None:
     task = {"debug": {"msg": f"{{{{ lookup('holdfast.sso.{lookup}', 'billing/main', socket='{node.home}/ssod.sock') }}}}"}}
     node.write("own.yml", [{"hosts": "localhost", "gather_facts": False, "tasks": [task]}])
-    assert "need ansible-core 2.16 or newer, and this is 2.15.3. To get it" in node.refusal("own.yml", version="2.15.3")
+    assert "with ansible-core 2.21.7. To get them" in node.refusal("own.yml", version="2.21.7")

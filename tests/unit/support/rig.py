@@ -16,23 +16,19 @@ import threading
 import typing as t
 from unittest.mock import patch
 
-from ansible.module_utils.common.parameters import PASS_VARS
+from ansible.module_utils._internal import _secrets
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.tests.unit.support import openapi_check
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, media_type
 
-# From ansible-core 2.21 on, the invocation is returned only when the controller asks for it.
-INVOCATION = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS_VARS else {}
 
-
-class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
+class Outcome(dict[str, t.Any]):
     """The result of a module, with everything that it printed. `hidden` has the values that it asks the controller to hide."""
 
     def __init__(self, output: str, exit_code: int) -> None:
         super().__init__(json.loads(output))
         self.hidden = set(self.pop("_ansible_new_secrets", ()))
-        # From 2.22 on, it is the controller that hides the options with no_log.
+        # It is the controller that hides the options with no_log.
         arguments = self.get("invocation", {}).get("module_args", {})
         arguments.update({name: "$REDACTED$" for name, value in arguments.items() if isinstance(value, str) and value.strip() in self.hidden})
         self.output = json.dumps(self)
@@ -50,10 +46,6 @@ class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
 
 def without_hidden_values() -> t.ContextManager[object]:
     """Ansible has no public way to forget the secrets that an earlier module has registered in this process."""
-    if not CAN_HIDE_SECRETS:
-        return contextlib.nullcontext()
-    from ansible.module_utils._internal import _secrets
-
     return patch.dict(vars(_secrets._secret_masker), vars(_secrets.SecretMasker()))
 
 
@@ -62,7 +54,7 @@ def run_module(name: str, /, check: bool = False, **options: t.Any) -> Outcome:
     arguments = {
         "_ansible_check_mode": check,
         "_ansible_diff": True,
-        **INVOCATION,
+        "_ansible_inject_invocation": True,
         **options,
     }
     stdout = io.StringIO()

@@ -9,13 +9,12 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import CAN_HIDE_SECRETS
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
 # The module asks which fields are masked only if Ansible can hide their values.
-READ_OF_FIELDS = ["/v1/applications/payroll"] if CAN_HIDE_SECRETS else []
+READ_OF_FIELDS = ["/v1/applications/payroll"]
 GATEWAY: dict[str, t.Any] = {"application": "payroll", "name": "gateway"}
 PROPERTIES = {"host": "gw.example.com", "password": CANARY}
 

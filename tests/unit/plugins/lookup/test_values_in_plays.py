@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Real plays with the lookups, on a real server. Each supported Ansible gives every value back unchanged."""
+"""Real plays with the lookups, on a real server. Ansible gives every value back unchanged."""
 
 from __future__ import annotations
 
@@ -51,10 +51,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[pathlib.Path
         fleet.stop()
 
 
-@pytest.mark.parametrize("version", ["2.16.20", "2.18.19", ""])
-def test_values_reach_files_unchanged(project: pathlib.Path, tmp_path: pathlib.Path, version: str) -> None:
-    if version:
-        subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-compile", "-t", tmp_path, f"ansible-core=={version}"], check=True)
+def test_values_reach_files_unchanged(project: pathlib.Path, tmp_path: pathlib.Path) -> None:
     names = [f"v{number}" for number in range(len(TEXTS) + len(DATA))]
     texts, data = names[: len(TEXTS)], names[len(TEXTS) :]
     (tmp_path / "all.j2").write_text("|".join(f"{{{{ {name} }}}}" for name in [*texts, "hostvars.web1.v0"]) + "|")
@@ -64,10 +61,10 @@ def test_values_reach_files_unchanged(project: pathlib.Path, tmp_path: pathlib.P
         {"copy": {"content": "{{ v0 }}", "dest": f"{tmp_path}/v0"}},
         {"copy": {"content": "= {{ seen | to_json }}", "dest": f"{tmp_path}/seen"}},
         {"assert": {"that": "item['3'] == '012345'"}, "with_holdfast.sso.config": ["app/main"]},
-        {"assert": {"that": [f"{data[2]}[80] is string", f"ansible_version.full.startswith('{version}')"]}},
+        {"assert": {"that": [f"{data[2]}[80] is string"]}},
     ]
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "web1", "gather_facts": False, "tasks": tasks}]))
-    environment = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(project), "PYTHONPATH": str(tmp_path), "LC_ALL": "C.UTF-8"}
+    environment = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(project), "LC_ALL": "C.UTF-8"}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", project / "hosts.json", tmp_path / "play.yml"]
     done = subprocess.run(command, env=environment, cwd=tmp_path, input="", capture_output=True, text=True, check=False)
     assert done.returncode == 0 and "does not support" not in done.stderr, done.stdout + done.stderr
