@@ -15,9 +15,10 @@ from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
 # These are in the site even if no page links them.
-MANUAL = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*.md", "docs/*.rst", "roles/*/README.md")
+MANUAL = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*.md", "roles/*/README.md")
 CONTENTS = "docs/README.md"
-PAGE_SUFFIXES = (".md", ".rst")
+# In the repository, a link to a public module or lookup leads to its source. In the site, it leads to its generated page.
+PLUGIN_INDEX = "docs/reference/collection/README.md"
 IMAGE_SUFFIXES = (".png", ".svg")
 LANGUAGES = {".yml": "yaml", ".py": "python", ".sh": "sh", ".ps1": "powershell", ".j2": "jinja", ".json": "json", ".toml": "toml", ".service": "ini"}
 # The text and the path of a Markdown link to another file of the repository.
@@ -45,13 +46,22 @@ def resolve(page: str, link: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(page), link))
 
 
+@cache
+def list_plugin_pages() -> dict[str, str]:
+    """Return the document name of each public module and lookup by the path of its source."""
+    paths = [Path(resolve(PLUGIN_INDEX, link)) for _text, link in re.findall(LINK, read(PLUGIN_INDEX)) if link.endswith(".py")]
+    return {str(path): resolve(PLUGIN_INDEX, f"{path.stem}_{path.parent.name.removesuffix('s')}") for path in paths}
+
+
 def document_name(path: str) -> str:
     """Return Sphinx's name of the page that shows a file or a folder. A folder and its README share the page `index`."""
+    if path in list_plugin_pages():
+        return list_plugin_pages()[path]
     if list_folder(path):
         return f"{path}/index"
     if posixpath.basename(path) == "README.md":
         return path.removesuffix("README.md") + "index"
-    return posixpath.splitext(path)[0] if path.endswith(PAGE_SUFFIXES) else path
+    return path.removesuffix(".md")
 
 
 def read(path: str) -> str:
@@ -83,7 +93,7 @@ def render_folder(folder: str) -> str:
     return "\n".join([heading, "", *lines, ""])
 
 
-def collect_pages() -> dict[str, str]:
+def collect_pages(plugin_pages: Path) -> dict[str, str]:
     """Return the text of each page by its document name: the manual, and everything that can be reached from it."""
     pages: dict[str, str] = {}
     seen: set[str] = set()
@@ -98,8 +108,11 @@ def collect_pages() -> dict[str, str]:
             pages[name] = render_folder(path)
         elif path not in list_files():
             continue  # check_links.py reports the link
-        elif path.endswith(PAGE_SUFFIXES):
-            pages.setdefault(name, RST_CONTENTS.sub("", read(path)))  # the page of a folder has its README already
+        elif path in list_plugin_pages():
+            pages[name] = RST_CONTENTS.sub("", (plugin_pages / f"{posixpath.basename(name)}.rst").read_text(encoding="utf-8"))
+            continue
+        elif path.endswith(".md"):
+            pages.setdefault(name, read(path))  # the page of a folder has its README already
         else:
             pages[name] = render_file(path)
             continue
@@ -132,11 +145,11 @@ def add_navigation(pages: dict[str, str]) -> None:
         pages[index] += toctree(f"/{name}" if f"{name}.md" in list_files() else f"{titles[name].replace('`', '')} </{name}>" for name in below)
 
 
-def main(destination: Path) -> None:
-    pages = collect_pages()
+def main(plugin_pages: Path, destination: Path) -> None:
+    pages = collect_pages(plugin_pages)
     add_navigation(pages)
     for name, text in pages.items():
-        file = destination / (f"{name}.rst" if f"{name}.rst" in list_files() else f"{name}.md")
+        file = destination / (f"{name}.rst" if name in list_plugin_pages().values() else f"{name}.md")
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text, encoding="utf-8")
         if name.endswith(IMAGE_SUFFIXES):
@@ -144,4 +157,4 @@ def main(destination: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main(*map(Path, sys.argv[1:]))

@@ -1,6 +1,5 @@
 """A Sphinx extension that makes the links which work in the repository work in the site."""
 
-import re
 from urllib.parse import urlsplit
 
 from collect import document_name, resolve
@@ -16,8 +15,6 @@ def convert_links(app: Sphinx, document: nodes.document) -> None:
         if url.path and not url.scheme:
             target = document_name(resolve(app.env.docname, url.path))
             link["refuri"] = url._replace(path=relative_uri(f"{app.env.docname}.html", f"{target}.html")).geturl()
-    for html in list(document.findall(nodes.raw)):  # the tables of a module's page
-        html.children = [nodes.Text(re.sub(r'(href="\w+)\.rst"', r'\1.html"', html.astext()))]
 
 
 def name_headings(_app: Sphinx, document: nodes.document) -> None:

@@ -1,4 +1,4 @@
-"""Every link in a written or generated page leads to an existing file and heading."""
+"""Every link in a page leads to an existing file and heading."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ import pytest
 
 PROJECT = Path(__file__).parents[2]
 PAGES = subprocess.run(["git", "ls-files", "*.md"], cwd=PROJECT, check=True, capture_output=True, text=True).stdout.split()
-GENERATED_PAGES = sorted((PROJECT / "docs" / "reference" / "collection").glob("*.rst"))
 
 
 def read_prose(page: Path) -> str:
@@ -41,30 +40,14 @@ def test_links_lead_to_existing_files_and_headings(page: str) -> None:
     assert broken == []
 
 
-def generated_anchors(page: Path) -> set[str]:
-    """The ids in the HTML tables, and the names of the headings."""
-    text = page.read_text(encoding="utf-8")
-    headings = re.findall(r"^(\w.*)\n[-+~]{3,}$", text, re.MULTILINE)
-    return {*re.findall(r' id="([^"]+)"', text), *(heading.lower().replace(" ", "-") for heading in headings)}
-
-
-@pytest.mark.parametrize("page", GENERATED_PAGES, ids=lambda page: page.name)
-def test_links_of_a_generated_page_lead_to_existing_files_and_anchors(page: Path) -> None:
-    text = page.read_text(encoding="utf-8")
-    links = [*re.findall(r"<([^<>\s]+)>`_", text), *re.findall(r'href="([^"]+)"', text)]
-    broken = []
-    for link in (link for link in links if not link.startswith("https://")):
-        file, _hash, anchor = link.partition("#")
-        target = page.parent / file if file else page
-        if not target.is_file() or (anchor and anchor not in generated_anchors(target)):
-            broken.append(link)
-    assert broken == []
-
-
-def test_only_public_modules_and_lookups_have_a_generated_page() -> None:
-    titles = [page.read_text(encoding="utf-8").splitlines()[2] for page in GENERATED_PAGES]
-    assert titles
-    assert [title for title in titles if not re.match(r"holdfast\.sso\.[a-z]\w* (module|lookup) -- (?!Internal)", title)] == []
+def test_reference_lists_every_public_module_and_lookup_with_its_summary() -> None:
+    public = []
+    for path in [*sorted(PROJECT.glob("plugins/modules/*.py")), *sorted(PROJECT.glob("plugins/lookup/*.py"))]:
+        (summary,) = re.findall(r"^short_description: (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)
+        if not summary.startswith(('"Internal', '"Private')):
+            public.append(f"* [{path.stem}](../../../{path.relative_to(PROJECT)}): {summary}")
+    listed = re.findall(r"^\* .*", read_prose(PROJECT / "docs/reference/collection/README.md"), re.MULTILINE)
+    assert sorted(listed) == sorted(public)
 
 
 def test_reference_lists_every_public_playbook() -> None:

@@ -60,7 +60,7 @@ def run_examples(env: Environment, leak_search: LeakSearch, tmp_path_factory: py
 
 
 def test_no_public_module_is_left_out() -> None:
-    public = {page.name.removesuffix("_module.rst") for page in (PROJECT / "docs/reference/collection").glob("*_module.rst")}
+    public = set(re.findall(r"plugins/modules/(\w+)\.py", (PROJECT / "docs/reference/collection/README.md").read_text()))
     assert public == {*SECRET, *DATA, *READERS, *HISTORY, *SERVERS, "delivery"}
 
 
