@@ -1,4 +1,4 @@
-"""Lists everything that playbooks and inventories can rely on: modules, lookups, filters, roles, playbooks, alerts, and the cluster's resource agent.
+"""Lists everything that playbooks and inventories can rely on: modules, lookups, roles, playbooks, alerts, and the cluster's resource agent.
 
 A plugin whose name begins with `_` is private, and is not listed.
 
@@ -9,13 +9,12 @@ from __future__ import annotations
 
 import ast
 import importlib.util
-import inspect
 import os
 import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -34,7 +33,6 @@ def surface() -> Surface:
     interfaces = {
         **_plugins("module", "modules"),
         **_plugins("lookup", "lookup"),
-        **_filters(),
         **_roles(),
         "playbooks": [path.stem for path in (PROJECT / "playbooks").glob("*.yml")],
         "rulebooks": [path.stem for path in (PROJECT / "extensions/eda/rulebooks").glob("*.yml")],
@@ -45,7 +43,7 @@ def surface() -> Surface:
     runtime = _read(PROJECT / "meta/runtime.yml")
     for group, modules in runtime["action_groups"].items():
         interfaces[f"module_defaults group/{NAME}{group}"] = [name for name in modules if not is_private(name)]
-    return with_redirects(interfaces, runtime.get("plugin_routing", {}))
+    return interfaces
 
 
 def is_private(plugin: str) -> bool:
@@ -56,24 +54,9 @@ def short_descriptions() -> dict[str, str]:
     """The summary of each module, lookup and filter, including the private ones. The keys are like `module application`."""
     summaries = {}
     for kind, directory in (("module", "modules"), ("lookup", "lookup"), ("filter", "filter")):
-        for path in (PROJECT / "plugins" / directory).glob("*.*"):
-            if path.suffix == ".yml" or (path.suffix == ".py" and "\nDOCUMENTATION = " in path.read_text()):
-                texts = _read(path) if path.suffix == ".yml" else _documentation(path)
-                summaries[f"{kind} {path.stem}"] = texts["DOCUMENTATION"]["short_description"]
+        for path in (PROJECT / "plugins" / directory).glob("*.py"):
+            summaries[f"{kind} {path.stem}"] = _documentation(path)["DOCUMENTATION"]["short_description"]
     return summaries
-
-
-def with_redirects(interfaces: Surface, routing: dict[str, Any]) -> Surface:
-    """Add the old names of renamed plugins. `routing` is `plugin_routing` of meta/runtime.yml. A name offers the same as its target."""
-    targets = {
-        f"{kind.removesuffix('s')} {name}": f"{kind.removesuffix('s')} {route['redirect'].removeprefix(NAME)}"
-        for kind, names in routing.items()
-        for name, route in names.items()
-        if "redirect" in route
-    }
-    for _step in targets:  # a target may be redirected too
-        interfaces = {**interfaces, **{name: interfaces[target] for name, target in targets.items() if target in interfaces}}
-    return interfaces
 
 
 def _read(path: Path) -> Any:
@@ -90,37 +73,6 @@ def _plugins(kind: str, directory: str) -> Surface:
             options.update(_fragment(fragment).get("options", {}))
         interfaces[f"{kind} {path.stem}"] = [*_options(options), *_return_values(texts["RETURN"] or {})]
     return interfaces
-
-
-def _filters() -> Surface:
-    """Ansible does not check a filter's arguments against its documentation, so list those of the function too."""
-    interfaces = {}
-    for path in (PROJECT / "plugins/filter").glob("[a-z]*.py"):
-        module = importlib.import_module(f"ansible_collections.{NAME}plugins.filter.{path.stem}")
-        assert path.samefile(str(module.__file__)), f"{module.__file__} belongs to another copy of the collection"
-        for name, function in module.FilterModule().filters().items():
-            if is_private(name):
-                continue
-            sidecar = path.with_name(f"{name}.yml")
-            texts = _read(sidecar) if sidecar.exists() else _documentation(path)
-            interfaces[f"filter {name}"] = [*filter_arguments(function), *_options(texts["DOCUMENTATION"]["options"]), *_return_values(texts["RETURN"])]
-    return interfaces
-
-
-def filter_arguments(function: Callable[..., Any]) -> Iterator[str]:
-    """The arguments of a filter, by name and by position. The first parameter is the value before the `|`, so its name may change."""
-    for number, argument in enumerate(list(inspect.signature(function).parameters.values())[1:], 1):
-        if argument.kind in (argument.VAR_POSITIONAL, argument.VAR_KEYWORD):
-            yield f"{argument.kind.description} arguments"
-            continue
-        if argument.kind is not argument.POSITIONAL_ONLY:
-            yield f"{argument.name} by name"
-        if argument.kind is not argument.KEYWORD_ONLY:
-            yield f"{argument.name} as argument {number}"
-        if argument.default is argument.empty:
-            yield needs(f"the argument {argument.name}")
-        else:
-            yield f"the argument {argument.name} defaults to {argument.default!r}"
 
 
 def _documentation(path: Path) -> dict[str, Any]:

@@ -11,26 +11,16 @@ from pathlib import Path
 
 Surface = dict[str, list[str]]
 
+# The interfaces that the user docs of the last release show, under `ssod` and `collection`.
+INTERFACES = Path(__file__).with_name("interfaces.json")
+# The fields that each route of the last release always sends.
+ANSWERS = Path(__file__).with_name("answers.json")
+
 # The directories with the data of each release.
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/README.md"))
 
-# Released interfaces that today's code must not offer, in the form that `broken` uses, with the reason why keeping them would be
-# wrong.
-WITHDRAWN: dict[str, str] = {
-    f"{place}: sso_certificate_days defaults to 397: is gone": "an environment in which nobody ran a playbook stopped on day 397"
-    for place in ("role pki", "role pki ca", "role pki control_node", "role pki main", "role pki program")
-}
-WITHDRAWN |= dict.fromkeys(
-    (f"role client{entry}: sso_deliveries defaults to []: is gone" for entry in ("", " main", " remove")),
-    "a misspelt variable removed the credentials of a host",
-)
-WITHDRAWN |= dict.fromkeys(
-    (
-        "POST /v1/master/repair: body.newer_rows defaults to 'keep': is gone",
-        "ssoctl database repair: --newer-rows defaults to keep: is gone",
-    ),
-    "a repair without a choice gave all programs the passwords that had been replaced",
-)
+# Released interfaces that today's code must not offer, in the form of `find_breaks`, with what users gain.
+WITHDRAWN: dict[str, str] = {}
 
 _NEEDS, _OR = "needs ", " or "
 _NULL = "a caller that expects null for "
@@ -74,15 +64,15 @@ def _needed(line: str) -> list[str]:
     return line.removeprefix(_NEEDS).split(_OR) if line.startswith(_NEEDS) else []
 
 
-def check(release: str, released: Surface, today: Surface) -> None:
-    """Fail with a list of everything that is lost, and say what to do about it."""
-    lost = find_breaks(released, today)
+def check(part: str, today: Surface) -> None:
+    """Fail with a list of everything that this part of INTERFACES has lost, and say what to do about it."""
+    lost = find_breaks(json.loads(INTERFACES.read_text("utf-8"))[part], today)
     assert not lost, "\n".join(
         [
-            f"Release {release} offered this, and somebody uses it:",
+            "The user docs of the last release show this:",
             *(f"  {line}" for line in lost),
-            "Keep a name that is gone as an alias of the new one. Keep a default as it was. Give a new requirement a default.",
-            f"If it was wrong to offer it, say why in WITHDRAWN ({Path(__file__).name}) and in the changelog.",
+            "Keep the name, and keep a default as it was. Give a new requirement a default.",
+            f"If users gain by the break, say how in WITHDRAWN ({Path(__file__).name}), and give the upgrade step in the changelog.",
         ]
     )
 

@@ -1,9 +1,9 @@
 """Creates the reference files of a release. The tests in this directory compare today's code with these files.
     python daemon/tests/released/make.py TAG        in a clone, as root, after `scripts/test`
 
-adds the release's interfaces to `ssod.json` and `collection.json` (`interface_list.py`), and writes the data of its ssod into the
-directory TAG beside this file (`record_data.py`). Run this once for each release, the oldest first, and commit the result. Never
-change it afterwards: if a test fails because of it, users would have the same problem. TAG may also be a commit.
+writes the data of the release's ssod into the directory TAG beside this file (`record_data.py`). Never change it afterwards: if a
+test fails because of it, users would have the same problem. It also replaces `interfaces.json` and `answers.json` by those of the
+release. Run this once for each release, and commit the result. TAG may also be a commit.
 
 The tests of the new data pass only after 15 minutes, when the recorded ticket has expired and the clock file is old.
 """
@@ -22,11 +22,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from interface_list import COLLECTION_LIST, SSOD_LIST, InterfaceList
+from comparison import ANSWERS, INTERFACES, format_surface
+from documented import select_documented
+from schemas import ALWAYS
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
-SURFACES = {SSOD_LIST: HERE / "ssod_surface.py", COLLECTION_LIST: PROJECT / "tests/project/collection_surface.py"}
+SURFACES = {"ssod": HERE / "ssod_surface.py", "collection": PROJECT / "tests/project/collection_surface.py"}
 
 
 README = """\
@@ -80,14 +82,16 @@ def main(release: str) -> None:
         (made / "README.md").write_text(README.format(release=release))
         python = interpreter(tree)
         environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
-        lists = {file: InterfaceList.read(file) for file in SURFACES}
-        for file, tool in SURFACES.items():
-            surface = subprocess.check_output([python, tree / tool.relative_to(PROJECT)], env=environment)
-            lists[file].add_release(release, json.loads(surface))
+        surfaces = {
+            part: json.loads(subprocess.check_output([python, tree / tool.relative_to(PROJECT)], env=environment))
+            for part, tool in SURFACES.items()
+        }
         subprocess.run([python, tree / HERE.relative_to(PROJECT) / "record_data.py", made], env=environment, check=True)
         shutil.copytree(made, HERE / release)
-        for file, interfaces in lists.items():
-            interfaces.write(file)
+        documented = {part: select_documented(surface, tree) for part, surface in surfaces.items()}
+        INTERFACES.write_text(json.dumps(documented, indent=1, ensure_ascii=False) + "\n", "utf-8")
+        routes = {place: lines for place, lines in surfaces["ssod"].items() if " /" in place}
+        ANSWERS.write_text(format_surface({route: [each for each in routes[route] if each.endswith(ALWAYS)] for route in routes}))
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@ from typing import Any
 
 from comparison import needs, needs_null
 
+ALWAYS = " is always there"
+
 
 class Schemas:
     """`named` are the schemas that `$ref` refers to. `taken` means that ssod receives the data. Otherwise ssod sends it."""
@@ -44,4 +46,4 @@ class Schemas:
         ):  # the default of a table is described at its keys
             yield f"{at} defaults to {schema['default']!r}"
         elif required and not self._taken:
-            yield f"{at} is always there"
+            yield at + ALWAYS

@@ -9,23 +9,22 @@ import contextlib
 import importlib
 import inspect
 import io
-import pkgutil
 import re
 import sys
 import tomllib
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 from unittest.mock import patch
 
 import msgspec
-import typer
 from comparison import Surface, format_surface, needs
 from openapi_spec import description
 from schemas import Schemas
 
 import ssod.client
+from ssod.cli.common.exit_codes import exit_code_of
+from ssod.cli.main import COMMAND_LOCATIONS, build_cli
 from ssod.config import Config
 from ssod.errors import SsodError
 
@@ -63,27 +62,8 @@ def _routes() -> Surface:
     return found
 
 
-def _modules(program: str) -> Iterator[ModuleType]:
-    """The modules of the package that contains the program's start function."""
-    package = importlib.import_module(PROGRAMS[program].partition(":")[0].rpartition(".")[0])
-    for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
-        yield importlib.import_module(module.name)
-
-
-def _ssoctl(modules: list[ModuleType]) -> Any:
-    """`ssoctl` with all its commands. make.py also runs this file with older releases, which define them in one Typer object."""
-    for value in (value for module in modules for value in vars(module).values()):
-        if isinstance(value, typer.Typer) and value.info.name == "ssoctl":
-            return typer.main.get_command(value)
-    from ssod.cli.main import COMMAND_LOCATIONS, build_cli
-
-    return build_cli(*COMMAND_LOCATIONS)
-
-
 def _commands() -> Surface:
-    modules = list(_modules("ssoctl"))
-    root = _ssoctl(modules)
-    (exit_code_of,) = {vars(module)["exit_code_of"] for module in modules if "exit_code_of" in vars(module)}
+    root = build_cli(*COMMAND_LOCATIONS)
     # The end of `--help` documents the exit codes.
     codes = re.findall(r"^ *(\d+)  ", root.epilog or "", re.MULTILINE)
     codes += [f"{problem} ends with {exit_code_of(status, problem):d}" for problem, status in _problems()]
@@ -124,7 +104,7 @@ def _parameter(parameter: Any, *names: str) -> Iterator[str]:
             yield f"{name} more than once"
         if isinstance(parameter.default, (str, int, float, Path)) and parameter.default is not False:
             yield f"{name} defaults to {parameter.default}"
-        yield from (f"{name} = {getattr(choice, 'value', choice)}" for choice in getattr(parameter.type, "choices", ()))
+        yield from (f"{name} = {getattr(choice, 'value', choice)}" for choice in parameter.type_descriptor.choices or ())
         yield from (f"{name} from ${variable}" for variable in variables)
 
 

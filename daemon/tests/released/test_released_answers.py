@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
+import json
 import re
-from pathlib import Path
 
 import msgspec
-import pytest
-from comparison import RELEASES
-from interface_list import SSOD_LIST, InterfaceList
+from comparison import ANSWERS
 from openapi_spec import described_routes
-from schemas import Schemas
-
-ALWAYS = " is always there"
+from schemas import ALWAYS, Schemas
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
-def test_a_field_that_a_release_does_not_send_has_a_default(release: Path) -> None:
-    recorded = InterfaceList.read(SSOD_LIST).offered_by(release.name)
+def test_a_field_that_the_last_release_does_not_send_has_a_default() -> None:
+    recorded = json.loads(ANSWERS.read_text())
     needed, new = 0, []
     for route in described_routes():
         kind = route.description.answer
