@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 
@@ -23,6 +24,12 @@ def test_help_lists_every_command_in_exactly_one_group(ssoctl: Ssoctl) -> None:
 
 def test_help_lists_the_common_commands_first(ssoctl: Ssoctl) -> None:
     assert commands_by_group(ssoctl("--help").out)["Daily use"][:3] == ["status", "config", "mapping"]
+
+
+@pytest.mark.parametrize("words", [[], ["config"], ["config", "get"], ["exec"]], ids=" ".join)
+def test_help_shows_no_value_after_a_flag(ssoctl: Ssoctl, words: list[str]) -> None:
+    assert re.search(r"--help +-h +Show this", printed := ssoctl(*words, "--help").out)
+    assert "bool" not in printed
 
 
 def test_examples_in_the_help_are_valid_commands(fake: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -131,7 +131,8 @@ def _mark_data_for_deletion(history: HistoryWriter, application: Application, ol
 
 def _is_recorded_as_deleted(connection: Connection, name: str) -> bool:
     newest = select(t.history.c.action).filter_by(application=name, kind="application", name=name)
-    return connection.scalar(newest.order_by(t.history.c.version.desc(), t.history.c.at.desc()).limit(1)) == "delete"
+    action: str | None = connection.scalar(newest.order_by(t.history.c.version.desc(), t.history.c.at.desc()).limit(1))
+    return action == "delete"
 
 
 class ApplicationRepository(Repository):

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Annotated, cast
 
 import typer
-from typer.core import TyperGroup
+from typer.core import TyperGroup, TyperOption
 
 from ssod import __version__
 from ssod.cli.common.errors import CliError
@@ -127,7 +127,19 @@ def build_cli(*names: str) -> TyperGroup:
             app.add_typer(command, name=name, rich_help_panel=panel)
         else:
             app.command(name, cls=module.CommandWithProgram if name == "exec" else None, rich_help_panel=panel)(command)
-    return cast("TyperGroup", typer.main.get_command(app))
+    root = cast("TyperGroup", typer.main.get_command(app))
+    _show_flags_without_a_type(typer.Context(root, **root.context_settings))
+    return root
+
+
+def _show_flags_without_a_type(context: typer.Context) -> None:
+    """Typer's help has `<bool>` after each flag, as if the flag took a value."""
+    for option in context.command.get_params(context):
+        if isinstance(option, TyperOption) and option.is_flag:
+            option.metavar = ""
+    if isinstance(context.command, TyperGroup):
+        for command in context.command.commands.values():
+            _show_flags_without_a_type(typer.Context(command, parent=context))
 
 
 def run(arguments: Sequence[str] | None = None) -> int:

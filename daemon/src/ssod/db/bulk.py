@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
-from typing import Any
+from typing import Any, TypeVarTuple
 
 import msgspec
 from sqlalchemy import (
@@ -48,6 +48,8 @@ WANTED_PAIRS_SQL = {
     "sqlite": "SELECT json_extract(value, '$[0]') AS application, json_extract(value, '$[1]') AS name FROM json_each(:keys)",
 }
 
+Columns = TypeVarTuple("Columns")
+
 
 def bulk_update_sql(table: str, arrays: Mapping[str, str], condition: str, changes: str, *, skips_locked: bool = False) -> str:
     """For PostgreSQL: update each row `r` that meets the `condition` for a row `n` of the `arrays`, which are parameters by name.
@@ -74,8 +76,8 @@ def is_any_pair(
 
 
 def where_any_pair(
-    connection: Connection, query: Select[Any], first: Column[str], second: Column[str], pairs: Iterable[Sequence[str]]
-) -> Select[Any]:
+    connection: Connection, query: Select[*Columns], first: Column[str], second: Column[str], pairs: Iterable[Sequence[str]]
+) -> Select[*Columns]:
     """Like `where_any_of`, for the first two columns of an index."""
     if connection.dialect.name != "postgresql":
         return query.where(is_any_pair(connection, first, second, pairs))
@@ -93,7 +95,9 @@ def postgresql_type(column: Column[Any]) -> str:
     return next(name for kind, name in _POSTGRESQL_TYPES.items() if isinstance(column.type, kind))
 
 
-def where_any_of(connection: Connection, query: Select[Any], column: ColumnElement[str], values: Collection[str]) -> Select[Any]:
+def where_any_of(
+    connection: Connection, query: Select[*Columns], column: ColumnElement[str], values: Collection[str]
+) -> Select[*Columns]:
     """Like `column IN values`, but PostgreSQL searches for each value separately, with the index. While an application is new and
     not analysed yet, PostgreSQL would otherwise compare all of its rows with all values.
     """

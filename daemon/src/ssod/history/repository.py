@@ -99,9 +99,10 @@ def read_old_definition(connection: SigningConnection, name: str, version: int) 
 
 def read_current_version(connection: Connection, entry: Entry) -> int | None:
     table = ENTRY_TABLES[entry.kind].table
-    return connection.scalar(
+    version: int | None = connection.scalar(
         select(table.c.version).where(table.c.application == entry.application, name_column(table) == entry.name)
     )
+    return version
 
 
 class HistoryRepository(Repository):

@@ -59,8 +59,8 @@ def openbao_http_status(error: SsodError | type[SsodError]) -> int:
 
 
 def openbao_error_document(error: SsodError, tracking_id: str) -> Refusal:
-    document = msgspec.structs.asdict(problem_document(error, tracking_id)) | {"status": openbao_http_status(error)}
-    return Refusal(**document, errors=[_openbao_error_message(error)])
+    problem = msgspec.structs.replace(problem_document(error, tracking_id), status=openbao_http_status(error))
+    return Refusal(**msgspec.structs.asdict(problem), errors=[_openbao_error_message(error)])
 
 
 def _openbao_error_message(error: SsodError) -> str:

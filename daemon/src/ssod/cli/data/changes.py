@@ -22,7 +22,7 @@ COLUMNS = ("time", "who", "server", "kind", "name", "version", "change")
 
 def changes(
     context: typer.Context,
-    application: Annotated[str | None, typer.Argument(metavar="[APP]", help="Default: all applications.")] = None,
+    application: Annotated[str | None, typer.Argument(metavar="APP", help="Default: all applications.")] = None,
     since: Annotated[
         str | None, typer.Option("--since", metavar="TIME", help=f"List only changes from this time on. {PAST_TIME_HELP}")
     ] = None,

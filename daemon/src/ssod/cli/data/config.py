@@ -119,7 +119,7 @@ def put(  # noqa: PLR0913  the parameters are the flags
     application: ApplicationName,
     name: ConfigName,
     file: Annotated[
-        Path | None, path_argument('All properties as JSON: {"field": "text", ...}; `-` for standard input.', metavar="[FILE]")
+        Path | None, path_argument('All properties as JSON: {"field": "text", ...}; `-` for standard input.', metavar="FILE")
     ] = None,
     file_format: Annotated[
         FileFormat,

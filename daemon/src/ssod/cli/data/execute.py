@@ -44,7 +44,7 @@ def execute(
     *,
     application: ApplicationName,
     name: Annotated[
-        str | None, typer.Argument(metavar="[NAME]", help="A configuration. Without it, the program gets your own credentials.")
+        str | None, typer.Argument(metavar="NAME", help="A configuration. Without it, the program gets your own credentials.")
     ] = None,
     prefix: Annotated[
         str, typer.Option("--prefix", metavar="TEXT", help="The beginning of each variable's name, such as DB_.")

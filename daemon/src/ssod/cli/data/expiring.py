@@ -15,7 +15,7 @@ from ssod.schemas.expiring import Expiring
 
 def expiring(
     context: typer.Context,
-    application: Annotated[str | None, typer.Argument(metavar="[APPLICATION]", help="Default: all that you may list.")] = None,
+    application: Annotated[str | None, typer.Argument(metavar="APPLICATION", help="Default: all that you may list.")] = None,
     within: Annotated[str, typer.Option("--within", metavar="DURATION", help="How far to look ahead: 12h, 90d.")] = "30d",
     as_json: AsJson = False,
 ) -> None:

@@ -29,7 +29,7 @@ app = typer.Typer(no_args_is_help=True, help="Import from Microsoft's Enterprise
 # More problems than this are only counted.
 MAX_LISTED_IN_IMPORT_REPORT = 50
 
-Files = Annotated[list[Path], path_argument("XML of ssomanage, exports of the snap-in, or settings of BTDF.", metavar="FILE...")]
+Files = Annotated[list[Path], path_argument("XML of ssomanage, exports of the snap-in, or settings of BTDF.", metavar="FILE")]
 NewNames = Annotated[
     list[str] | None,
     typer.Option(

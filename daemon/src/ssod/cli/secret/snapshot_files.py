@@ -35,7 +35,7 @@ RcloneConfig = Annotated[
 
 def find(
     *,
-    sources: Annotated[list[str], typer.Argument(metavar="SOURCE...", help="A directory, REMOTE:PATH, or one snapshot.")],
+    sources: Annotated[list[str], typer.Argument(metavar="SOURCE", help="A directory, REMOTE:PATH, or one snapshot.")],
     rclone_config: RcloneConfig = None,
     environment_id: Annotated[
         str | None, typer.Option("--environment-id", metavar="ID", help="List only the snapshots of this environment.")

@@ -39,7 +39,7 @@ MAX_PRINTED_AUDIT_FINDINGS = 100
 AUDIT_ANCHOR_FILE = "audit.anchor"
 
 LogFiles = Annotated[
-    list[Path] | None, path_argument("All files of one log. They may be compressed. Default: this host's log.", metavar="[FILE...]")
+    list[Path] | None, path_argument("All files of one log. They may be compressed. Default: this host's log.", metavar="FILE")
 ]
 ConfigFile = Annotated[Path, path_option("--config", "The configuration file, which names this host's log. Not used with FILE.")]
 

@@ -18,7 +18,7 @@ DEFAULT_CONFIG_PATH = Path("/etc/ssod/ssod.toml")
 
 
 def check(
-    file: Annotated[Path, path_argument("The configuration file.", metavar="[FILE]")] = DEFAULT_CONFIG_PATH,
+    file: Annotated[Path, path_argument("The configuration file.", metavar="FILE")] = DEFAULT_CONFIG_PATH,
 ) -> None:
     """Check a configuration file of ssod.
 

@@ -18,9 +18,7 @@ app = typer.Typer(no_args_is_help=True, help="Choose the administrators and audi
 
 LIST_ROLES_COMMAND = "ssoctl role list"
 RoleName = Annotated[str, typer.Argument(metavar="ROLE", help="sso_administrator, sso_affiliate_administrator or sso_auditor.")]
-Principals = Annotated[
-    list[str], typer.Argument(metavar="PRINCIPAL...", help="group:UNIX-GROUP, user:UNIX-USER or certificate:NAME.")
-]
+Principals = Annotated[list[str], typer.Argument(metavar="PRINCIPAL", help="group:UNIX-GROUP, user:UNIX-USER or certificate:NAME.")]
 
 
 @app.command("list")
@@ -37,7 +35,7 @@ def set_role_members(
     role: RoleName,
     principals: Annotated[
         list[str] | None,
-        typer.Argument(metavar="[PRINCIPAL...]", help="All members of the role. Without any, the role has no members."),
+        typer.Argument(metavar="PRINCIPAL", help="All members of the role. Without any, the role has no members."),
     ] = None,
     dry_run: DryRun = False,
     as_json: AsJson = False,
