@@ -36,10 +36,9 @@ _value:
 """
 
 import dataclasses
+import functools
 import importlib
 import typing as t
-
-from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import make_jinja_filter
 
 
 def find_function(name: str) -> t.Callable[..., t.Any]:
@@ -47,7 +46,9 @@ def find_function(name: str) -> t.Callable[..., t.Any]:
     module, _dot, attribute = name.rpartition(".")
     function = getattr(importlib.import_module(f"ansible_collections.holdfast.sso.plugins.plugin_utils.{module}"), attribute)
     types = [each for parameter, each in t.get_type_hints(function).items() if parameter != "return"]
-    return make_jinja_filter(types[0], function) if len(types) == 1 and dataclasses.is_dataclass(types[0]) else function
+    if len(types) != 1 or not dataclasses.is_dataclass(types[0]):
+        return function
+    return functools.wraps(types[0], updated=())(lambda *args, **kwargs: function(types[0](*args, **kwargs)))
 
 
 def decide(function: str, /, **arguments: t.Any) -> t.Any:

@@ -22,7 +22,7 @@ MAX_NAMES = 4
 
 @dataclasses.dataclass(frozen=True)
 class SiteRun:
-    """plugins/filter/site_summary.yml describes the fields."""
+    """What a run of site.yml reports. `reports` has each host's result of host_summary, which is empty if the host was not asked."""
 
     reports: t.Mapping[str, Fields]
     environment: str

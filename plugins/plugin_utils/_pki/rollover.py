@@ -32,7 +32,11 @@ def ca_step_is_due(to: str, step: str, undo: bool = False, drop: bool = False, r
 
 @dataclasses.dataclass(frozen=True)
 class CaRolloverStep:
-    """The arguments of the filter ca_step_errors. plugins/filter/ca_step_errors.yml describes them."""
+    """What decides whether a CA's replacement may take the step `to`.
+
+    `looks` has each host's result of server_info. `certificate` is the state that each server's certificate must have before the step.
+    `database_trusts` says whether a database that somebody else manages trusts the new CA.
+    """
 
     to: str
     groups: Groups

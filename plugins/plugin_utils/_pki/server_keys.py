@@ -21,7 +21,11 @@ _LINE_PATTERN = re.compile(r"^([0-9a-f]{64}) (\S+)$", re.MULTILINE)
 
 @dataclasses.dataclass(frozen=True)
 class FoundKeys:
-    """The arguments of the filter server_keys_plan."""
+    """The keys that the servers have, and those that their lists name.
+
+    `servers` has each server's certificate, followed by its list. `services` has the certificates of PostgreSQL and Prometheus. The listed keys
+    of `enrolled` servers stay even if the inventory lacks them.
+    """
 
     servers: t.Mapping[str, str]
     services: t.Mapping[str, str]
@@ -30,7 +34,7 @@ class FoundKeys:
 
 
 def plan_server_keys(found: FoundKeys) -> dict[str, t.Any]:
-    """The result of the filter server_keys_plan."""
+    """Decide what the list of the servers' keys must contain."""
     certificates = {name: chain[0] for name, text in found.servers.items() if (chain := load_certificates(text.encode()))}
     lists = {name: _LINE_PATTERN.findall(text) for name, text in found.servers.items()}
     listed = {name for lines in lists.values() for _key, name in lines}

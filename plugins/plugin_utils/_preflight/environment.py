@@ -29,7 +29,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers im
 
 @dataclasses.dataclass(frozen=True)
 class EnvironmentPreflight:
-    """The arguments of the filter environment_errors. plugins/filter/environment_errors.yml describes them."""
+    """The inventory, and what its hosts have. Without `looks`, the results of server_info, only the groups are compared with each other.
+
+    `managed` are the hosts on which Pacemaker manages the master. `silent` hosts are outside the run, and did not answer. `lost` are the members
+    that the run gives up. If the run `restores_database`, the database may be empty, and servers may have left the inventory.
+    """
 
     groups: Groups
     looks: ServerInfos | None = None

@@ -25,7 +25,11 @@ MASTER_LEASE_SECONDS = 6.0
 
 @dataclasses.dataclass(frozen=True)
 class FailoverPreflight:
-    """The arguments of the filter failover_plan. plugins/filter/failover_plan.yml describes them."""
+    """What decides how the event listener answers a lost master.
+
+    `look` is the result of server_info on a server that reaches the database, or empty. `told` is the environment that the alert names.
+    `is_asked_for` says whether a person has confirmed the promotion.
+    """
 
     look: ServerInfo
     groups: Groups

@@ -19,7 +19,13 @@ RESTORE = "run restore_database.yml (docs/runbooks/database-lost.md)"
 
 @dataclasses.dataclass(frozen=True)
 class Survey:
-    """What is known of all hosts. `parts` are those of plugins/filter/environment_errors.yml, and `silent` hosts did not answer."""
+    """What is known of all hosts. `silent` hosts did not answer. `parts` lists for each host what it has:
+
+    keyring, ledger: a sealed copy of the master secret, and a ledger with a master secret
+    sqlite, postgresql: an SSO database that its ssod uses, and any PostgreSQL
+    database, empty database, other database: what a server has found at the URL of the inventory
+    postgresql database, no postgresql database: whether the host's PostgreSQL has an SSO database
+    """
 
     groups: Groups
     parts: t.Mapping[str, t.Sequence[str]]

@@ -73,7 +73,7 @@ def describe_platform(found: t.Mapping[str, t.Any], assumed: str = "") -> dict[s
 
 @dataclasses.dataclass(frozen=True)
 class HostPlatform:
-    """The arguments of the filter platform_errors. plugins/filter/platform_errors.yml describes them."""
+    """A host and what it must run. If it `is_set_up` already, its distribution and an old systemd only give a warning."""
 
     platform: t.Mapping[str, t.Any]
     name: str

@@ -117,7 +117,7 @@ def _cluster_probes(source: Source) -> t.Iterator[Probe]:
 
 
 def closed_ports(checks: t.Mapping[str, t.Mapping[str, t.Any]], reachable: t.Sequence[str], firewalls_are_open: bool = False) -> dict[str, list[str]]:
-    """The filter closed_ports. plugins/filter/closed_ports.yml describes it."""
+    """Describe the closed ports of the `reachable` hosts. A port does not count while this run has yet to open it in firewalld."""
     sources: dict[tuple[str, bool], list[str]] = {}
     for name, check in sorted(checks.items()):
         for closed in check.get("closed_ports", ()):

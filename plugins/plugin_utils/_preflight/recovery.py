@@ -19,7 +19,11 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshot_s
 
 @dataclasses.dataclass(frozen=True)
 class RecoveryPreflight:
-    """The arguments of the filter recovery_errors. plugins/filter/recovery_errors.yml describes them."""
+    """What a recovery has, and what its hosts already hold.
+
+    `kind` is the engine that wrote the dump, or empty if the file is no dump. `version` is that of the PostgreSQL that would restore it, or 0.
+    `opener_fault` says what is missing to open the backup. With `snapshot`, the dump and the backup need not exist yet.
+    """
 
     dump: str
     secret: str

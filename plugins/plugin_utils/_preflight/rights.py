@@ -54,7 +54,7 @@ def new_server_checks_rights(answers: t.Sequence[ServerInfo], servers: t.Sequenc
 
 
 def rights_plan(servers: t.Sequence[str], hostvars: HostVariables, adopt: bool = False, predict: bool = False) -> dict[str, t.Any]:
-    """What to do about servers that do not check rights. plugins/filter/rights_plan.yml describes the arguments and the result."""
+    """What to do about servers that do not check rights."""
     settings = {name: hostvars[name].get("_sso_rights_check") for name in servers}
     infos = {name: hostvars[name].get("__sso_rights") or {} for name in servers}
     is_on = "on" in settings.values()

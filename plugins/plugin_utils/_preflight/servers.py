@@ -32,7 +32,7 @@ def candidate_hosts(groups: Groups, topology: str) -> list[str]:
 def environment_summary(
     infos: ServerInfos, removed: str = "", added: str = "", present: t.Sequence[str] = (), versions: t.Sequence[str] = ()
 ) -> dict[str, t.Any]:
-    """What the servers say about the environment. plugins/filter/environment_summary.yml describes the arguments and the result."""
+    """What the servers say about the environment. `versions` are those that the `present` hosts had before the run."""
     answering = [name for name, info in infos.items() if "server" in info]
     connected = [infos[name] for name in answering if infos[name].get("environment")]
     first = connected[0] if connected else {}
@@ -55,7 +55,7 @@ def environment_summary(
 
 
 def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any = "", is_gone: bool = False, leaving: ServerInfo | None = None) -> list[str]:
-    """Every reason against removing this server. plugins/filter/removal_errors.yml describes the arguments."""
+    """Every reason against removing this server. `leaving` is the plan by which it leaves its cluster."""
     if leaving and leaving["errors"]:
         return list(leaving["errors"])  # the other reasons may follow from these
     steps = leaving["steps"] if leaving else []

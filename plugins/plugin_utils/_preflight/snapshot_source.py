@@ -43,7 +43,7 @@ def snapshot_recovery_id(source: str) -> str:
 
 
 def snapshot_choice(wanted: str, asked: t.Sequence[Document], listing: str = "", abouts: t.Sequence[str] = ()) -> dict[str, str]:
-    """What a drill tests. plugins/filter/snapshot_choice.yml describes the arguments and the result."""
+    """What a drill tests. `asked` are results of server_info, and `listing` is the output of `ssoctl snapshot list --json`."""
     answers = [each for each in asked if each.get("server") and each["server"].get("may_become_master", True)]
     info = next((each for each in answers if each["server"]["mastership"] == "active"), answers[0] if answers else {})
     environment_id = (info.get("environment") or {}).get("id") or _environment_of_backups(abouts)

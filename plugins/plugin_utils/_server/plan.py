@@ -40,7 +40,7 @@ def platform_name(platform: t.Mapping[str, t.Any]) -> str:
 
 @dataclasses.dataclass(frozen=True)
 class Installation:
-    """The arguments of the filter install_plan. plugins/filter/install_plan.yml describes them."""
+    """What a host has (`state`, from host_state), and what the installation of ssod needs there."""
 
     state: HostState
     wheelhouses: t.Mapping[str, t.Mapping[str, t.Any]]
@@ -96,7 +96,7 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
 
 @dataclasses.dataclass(frozen=True)
 class Configuration:
-    """The arguments of the filter server_plan. plugins/filter/server_plan.yml describes them."""
+    """What a host has (`state`, from host_state), and the wanted configuration. `only_files` leaves out each step that needs the database or starts ssod."""
 
     state: HostState
     installation: t.Mapping[str, t.Any]

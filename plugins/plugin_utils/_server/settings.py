@@ -28,7 +28,7 @@ _URL_WITH_PASSWORD = re.compile(r"[^:]+://[^/@]*:[^/@]*@")
 
 @dataclasses.dataclass(frozen=True)
 class ServerSettings:
-    """The arguments of the filter server_errors. plugins/filter/server_errors.yml describes them."""
+    """A server's platform and variables. Most fields are the variables of the same name, without `sso_`."""
 
     name: str
     groups: Groups

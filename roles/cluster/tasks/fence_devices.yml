@@ -4,7 +4,8 @@
 - name: Ask the other members' fence devices for their state
   ansible.builtin.command:
     argv: [timeout, "60", "/usr/sbin/{{ hostvars[item].sso_fence_agent }}"]
-    stdin: "{{ hostvars[item].sso_fence_parameters | holdfast.sso.as_dict | holdfast.sso.fence_status_input(item) }}"
+    stdin: >-
+      {{ '_preflight.fencing.fence_status_input' | holdfast.sso._decide(parameters=hostvars[item].sso_fence_parameters | holdfast.sso.as_dict, member=item) }}
   loop: "{{ _sso_members | difference([inventory_hostname]) | sort }}"
   register: __sso_devices
   check_mode: false

@@ -12,7 +12,8 @@
 - name: Decide which standby would be promoted, and until when the master may come back by itself
   ansible.builtin.set_fact:
     _sso_event_answer: >-
-      {{ (_sso_status if _sso_status.environment | default(none) else {}) | holdfast.sso.failover_plan(
+      {{ '_preflight.failover.failover_plan' | holdfast.sso._decide(
+           look=(_sso_status if _sso_status.environment | default(none) else {}),
            groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string, hostvars=hostvars,
            told=sso_event_environment | default(sso_environment, true) | string,
            is_asked_for=sso_expected_epoch is defined and sso_expected_epoch is not none) }}
@@ -32,7 +33,9 @@
   delegate_to: "{{ _sso_status.item }}"
   run_once: true
   register: __sso_event_look
-  until: __sso_event_look.environment | default(none) | holdfast.sso.master_is_active or now().timestamp() >= _sso_event_deadline | float
+  until: >-
+    '_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment | default(none))
+         or now().timestamp() >= _sso_event_deadline | float
   retries: "{{ [sso_event_grace | int, 1] | max }}"
   delay: 1
   changed_when: false
@@ -49,10 +52,10 @@
   holdfast.sso._report:
     msg: "{{ __sso_event_look.environment.master }} acts as the master, epoch {{ __sso_event_look.environment.epoch }}: nothing is done"
   run_once: true
-  when: __sso_event_look.environment | holdfast.sso.master_is_active
+  when: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)"
 
 - name: Promote the standby, or ask a person to confirm it
-  when: not __sso_event_look.environment | holdfast.sso.master_is_active
+  when: not '_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)
   block:
     - name: Record which standby to promote, from which epoch, and when the master was lost
       ansible.builtin.set_fact:

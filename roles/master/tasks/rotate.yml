@@ -84,7 +84,9 @@
 
     - name: Check that the servers have the current secret
       holdfast.sso.master_secret_distribution:
-        servers: "{{ (_sso_infos | holdfast.sso.environment_summary).answering | difference(sso_rotate_without | holdfast.sso.as_list) | sort }}"
+        servers: >-
+          {{ ('_preflight.servers.environment_summary' | holdfast.sso._decide(
+               infos=_sso_infos)).answering | difference(sso_rotate_without | holdfast.sso.as_list) | sort }}
         timeout: "{{ sso_distribution_timeout }}"
         caller: "{{ _sso_master_operator }}"
       become: true

@@ -4,7 +4,7 @@
 - name: Refuse variables that YAML has changed, and names of hosts that cannot be in a certificate
   holdfast.sso.role_variables:
     hosts: "{{ ansible_play_hosts_all }}"
-    other_errors: "{{ ansible_play_hosts_all | holdfast.sso.certificate_name_errors }}"
+    other_errors: "{{ '_pki.names.certificate_name_errors' | holdfast.sso._decide(hosts=ansible_play_hosts_all) }}"
   run_once: true
 
 - name: Check which CA this host trusts, and what opens the backups

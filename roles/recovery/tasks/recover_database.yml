@@ -130,7 +130,9 @@
         _sso_recovered:
           proof: "{{ __sso_recovery_proof.stdout | from_json }}"
           taken: "{{ __sso_taken.stdout | from_json }}"
-          adopts: "{{ _sso_recover_dump | holdfast.sso.dump_needs_adoption(__sso_recovered_dump.stat.checksum, __sso_signatures.stdout != '0') }}"
+          adopts: >-
+            {{ '_preflight.rights.dump_needs_adoption' | holdfast.sso._decide(dump=_sso_recover_dump, sha256=__sso_recovered_dump.stat.checksum,
+                 has_signatures=__sso_signatures.stdout != '0') }}
           began: "{{ _sso_recovery_began | float }}"
 
     - name: Give it its real name

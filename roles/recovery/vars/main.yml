@@ -25,7 +25,8 @@ _sso_opener: >-
 _sso_openers: "{{ ['opener-'] | product(range(_sso_opener.files | length)) | map('join') | list }}"
 
 # The backups of the master secret on the control node, newest last.
-_sso_secret_backups: "{{ _sso_abouts | holdfast.sso.secret_backups(query('ansible.builtin.file', *_sso_abouts)) }}"
+_sso_secret_backups: >-
+  {{ '_preflight.recovery.secret_backups' | holdfast.sso._decide(paths=_sso_abouts, contents=query('ansible.builtin.file', *_sso_abouts)) }}
 # fileglob warns about a directory that does not exist.
 _sso_abouts: "{{ query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') if _sso_backup_dir is directory else [] }}"
 
@@ -83,7 +84,7 @@ _sso_drilled_files: "{{ 'its newest files' if sso_snapshot in ['', 'none'] else 
 # Variables of the recovery. First, every new host stores the SHA-256 of the dump, which shows which recovery the host belongs to.
 # A recovery from a snapshot first unpacks it to the control node. A place soon has newer snapshots, so a later run finds the files by its argument.
 _sso_recover_snapshot: "{{ sso_recover_snapshot | default('', true) }}"
-_sso_unpacked_dir: "{{ _sso_recoveries_dir }}/{{ _sso_recover_snapshot | holdfast.sso.snapshot_recovery_id }}"
+_sso_unpacked_dir: "{{ _sso_recoveries_dir }}/{{ '_preflight.snapshot_source.snapshot_recovery_id' | holdfast.sso._decide(source=_sso_recover_snapshot) }}"
 _sso_recover_dump: "{{ _sso_unpacked_dir ~ '/database.sqlite' if _sso_recover_snapshot else sso_recover_dump | default('', true) | holdfast.sso.full_path }}"
 _sso_recover_secret: "{{ _sso_unpacked_dir ~ '/secret.age' if _sso_recover_snapshot else sso_recover_secret | default('', true) | holdfast.sso.full_path }}"
 _sso_recover_sha256: "{{ (__sso_recovered_dump.stat | default({})).checksum | default('') }}"

@@ -17,7 +17,8 @@
 - name: Decide whether this step is due
   ansible.builtin.set_fact:
     _sso_ca_step_is_due: >-
-      {{ sso_certificate_source == 'environment_ca' and sso_ca_to | holdfast.sso.ca_step_is_due(
+      {{ sso_certificate_source == 'environment_ca' and '_pki.rollover.ca_step_is_due' | holdfast.sso._decide(
+           to=sso_ca_to,
            step=_sso_ca_step, undo=sso_ca_undo | default(false) | bool, drop=sso_ca_drop | default(false) | bool,
            renew=_sso_ca_step == '' and (sso_ca_rotate | default('', true) == 'now' or _sso_ca_days_left | int < sso_ca_renew_days | int)) }}
   run_once: true
@@ -26,11 +27,12 @@
   holdfast.sso.refuse:
     heading: the step "{{ sso_ca_to }}" was refused; the replacement of the CA stays in the step "{{ _sso_ca_step or 'none' }}"
     reasons: >-
-      {{ sso_ca_to | holdfast.sso.ca_step_errors(
+      {{ '_pki.rollover.ca_step_errors' | holdfast.sso._decide(
+           to=sso_ca_to,
            groups=groups, looks=_sso_infos, certificate=_sso_required_certificate if sso_certificate_source == 'environment_ca' else {},
            source=sso_certificate_source, engine=sso_database_engine,
            database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem')
-         + groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}
+         + '_preflight.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
   vars:
     # What the certificate of each server must have before the step.
     _sso_required_issuer: "{{ {'issuer': _sso_ca_hash[_sso_ca_issuer]} if sso_ca_to in ['drop', 'undone'] else {} }}"

@@ -142,7 +142,7 @@ _sso_awaits_restore: false     # recover.yml enrols the servers later, when it h
 _sso_starts_unchecked: false   # recover.yml adopts the rights later
 _sso_refusal_heading: refused  # only a playbook knows whether nothing was changed before a check
 _sso_is_added: "{{ sso_new_server | default('', true) != '' }}"
-_sso_possible_signers: "{{ groups['sso_servers'] | holdfast.sso.possible_signers(hostvars) }}"
+_sso_possible_signers: "{{ '_preflight.rights.possible_signers' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars) }}"
 
 # Files on the control node.
 _sso_store_file: "{{ sso_store_file | holdfast.sso.full_path }}"

@@ -37,7 +37,9 @@ def strings(value: object) -> t.Iterator[str]:
 def calls() -> t.Iterator[tuple[str, list[str]]]:
     for path, text in TEXTS.items():
         for each in strings(parse_yaml(text) if path.suffix == ".yml" else text):
-            found = jinja2.Environment().parse(each).find_all(jinja2.nodes.Filter) if "holdfast.sso._decide" in each else ()
+            # A condition is an expression without braces.
+            template = each if "{{" in each or "{%" in each else f"{{{{ {each} }}}}"
+            found = jinja2.Environment().parse(template).find_all(jinja2.nodes.Filter) if "holdfast.sso._decide" in each else ()
             yield from ((call.node.value, [argument.key for argument in call.kwargs]) for call in found if call.name == "holdfast.sso._decide")
 
 

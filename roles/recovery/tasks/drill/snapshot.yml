@@ -38,8 +38,9 @@
     - name: Record why it was refused
       ansible.builtin.set_fact:
         _sso_drill_faults: >-
-          {{ _sso_choice.source | holdfast.sso.snapshot_faults('sso_snapshot', __sso_download if _sso_choice.host else __sso_snapshot_fetch,
-             _sso_proof | default({}), _sso_choice) }}
+          {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_choice.source, variable='sso_snapshot',
+               fetch=__sso_download if _sso_choice.host else __sso_snapshot_fetch,
+             proof=_sso_proof | default({}), choice=_sso_choice) }}
 
     - name: Record the result for the snapshot
       ansible.builtin.set_fact:

@@ -16,7 +16,9 @@
     - name: Refuse a snapshot that cannot be recovered
       holdfast.sso.refuse:
         heading: the recovery was refused, and nothing was changed
-        reasons: "{{ _sso_recover_snapshot | holdfast.sso.snapshot_faults('sso_recover_snapshot', __sso_snapshot_fetch, _sso_proof) }}"
+        reasons: >-
+          {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_recover_snapshot, variable='sso_recover_snapshot',
+               fetch=__sso_snapshot_fetch, proof=_sso_proof) }}
 
     - name: Show which snapshot is recovered
       holdfast.sso._report:

@@ -14,7 +14,8 @@
            installs_prometheus=sso_monitoring_install | default(true) | bool, has_selinux_choice=sso_manage_selinux is defined,
            engine=sso_database_engine, firewalld_zone=sso_firewalld_zone) }}
     _sso_server_errors: >-
-      {{ inventory_hostname | holdfast.sso.server_errors(
+      {{ '_server.settings.server_errors' | holdfast.sso._decide(
+           name=inventory_hostname,
            groups=groups, platform=_sso_found_host.platform, address=sso_address, listen=sso_listen, topology=sso_topology, promotion=sso_promotion,
            engine=sso_database_engine, database_host=_sso_database_host, database_url=sso_database_url | default(''),
            database_ansible_host=hostvars[groups['sso_database'] | default([]) | first | default(inventory_hostname)].ansible_host | default(''),

@@ -52,7 +52,8 @@
            states=_sso_infos, listed=_sso_hosts | selectattr('_sso_is_listed') | map(attribute='inventory_hostname'),
            servers=groups['sso_servers'], topology=sso_topology) }}
     _sso_environment_errors: >-
-      {{ groups | holdfast.sso.environment_errors(
+      {{ '_preflight.environment.environment_errors' | holdfast.sso._decide(
+           groups=groups,
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
            silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),

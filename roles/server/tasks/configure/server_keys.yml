@@ -43,7 +43,8 @@
 - name: Decide which servers need a new list of keys
   ansible.builtin.set_fact:
     _sso_server_keys: >-
-      {{ _sso_of_servers | holdfast.sso.server_keys_plan(
+      {{ '_pki.server_keys.plan_server_keys' | holdfast.sso._decide(
+           servers=_sso_of_servers,
            services=_sso_of_services, needs_list=_sso_is_own or _sso_issued, enrolled=_sso_roster | map(attribute='name') | list if _sso_roster else none) }}
   vars:
     _sso_roster: "{{ (__sso_roster.results | default([]) | last).servers | default(none) }}"

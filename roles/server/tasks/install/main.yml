@@ -20,7 +20,8 @@
     apply:
       when: inventory_hostname in _sso_due.hosts
   loop: >-
-    {{ ansible_play_batch | holdfast.sso.server_steps(hostvars, '_sso_installation', has_signer=_sso_possible_signers | length > 0, order=_sso_contents) }}
+    {{ '_server.plan.server_steps' | holdfast.sso._decide(names=ansible_play_batch, hostvars=hostvars, variable='_sso_installation',
+         has_signer=_sso_possible_signers | length > 0, order=_sso_contents) }}
   loop_control:
     loop_var: _sso_due
     label: "{{ _sso_due.file }}"

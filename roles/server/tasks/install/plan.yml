@@ -33,7 +33,8 @@
            is_restoring=_sso_is_restoring is defined) }}
   vars:
     _sso_decided: >-
-      {{ __sso_state | holdfast.sso.install_plan(
+      {{ '_server.plan.install_plan' | holdfast.sso._decide(
+           state=__sso_state,
            wheelhouses=__sso_built.wheelhouses, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
            directories=_sso_directories + ([] if _sso_backups_parent.dest in __sso_state.host.files else [_sso_backups_parent]),
            check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked,

@@ -9,7 +9,9 @@
 
 - name: Plan the adoption of rights
   ansible.builtin.set_fact:
-    _sso_rights_plan: "{{ groups['sso_servers'] | holdfast.sso.rights_plan(hostvars, adopt=sso_adopt_rights | bool, predict=ansible_check_mode) }}"
+    _sso_rights_plan: >-
+      {{ '_preflight.rights.rights_plan' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars, adopt=sso_adopt_rights | bool,
+           predict=ansible_check_mode) }}
   run_once: true
 
 - name: Say why the rights stay as they are

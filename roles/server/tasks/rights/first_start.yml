@@ -4,4 +4,6 @@
   ansible.builtin.set_fact:
     _sso_rights_check: "{{ 'on' if _sso_checks and not _sso_starts_unchecked else 'off' }}"
   vars:
-    _sso_checks: "{{ __sso_asked.results | default([]) | holdfast.sso.new_server_checks_rights(groups['sso_servers'], hostvars) }}"
+    _sso_checks: >-
+      {{ '_preflight.rights.new_server_checks_rights' | holdfast.sso._decide(answers=__sso_asked.results | default([]), servers=groups['sso_servers'],
+           hostvars=hostvars) }}

@@ -13,7 +13,9 @@
 
 - name: Decide which servers need a restart
   ansible.builtin.set_fact:
-    _sso_outdated: "{{ ansible_play_batch | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"
+    _sso_outdated: >-
+      {{ '_server.restart.restart_order' | holdfast.sso._decide(hosts=ansible_play_batch, hostvars=hostvars,
+           written=_sso_written if ansible_check_mode else []) }}
   run_once: true
 
 - name: Make ssod read its new certificate, or start to check rights

@@ -55,7 +55,8 @@
     _sso_pausing_operator: "{{ hostvars[_sso_pausing].sso_operator | default(sso_operator) }}"
     _sso_pausing_for: "a playbook restarts {{ _sso_restarting }}"
   # Only now is it known which of them is the master.
-  loop: "{{ _sso_outdated | holdfast.sso.restart_order(hostvars, written=_sso_written if ansible_check_mode else []) }}"
+  loop: >-
+    {{ '_server.restart.restart_order' | holdfast.sso._decide(hosts=_sso_outdated, hostvars=hostvars, written=_sso_written if ansible_check_mode else []) }}
   loop_control:
     loop_var: _sso_restarting
     label: "{{ _sso_restarting }}"

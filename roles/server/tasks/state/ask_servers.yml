@@ -17,5 +17,6 @@
 - name: Decide which server receives the changes
   ansible.builtin.set_fact:
     _sso_summary: >-
-      {{ _sso_infos | holdfast.sso.environment_summary(removed=sso_removed_server | default('', true), added=sso_new_server | default('', true)) }}
+      {{ '_preflight.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, removed=sso_removed_server | default('', true),
+           added=sso_new_server | default('', true)) }}
   run_once: true

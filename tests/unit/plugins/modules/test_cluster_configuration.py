@@ -18,7 +18,7 @@ import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib
 from ansible_collections.holdfast.sso.plugins.modules import cluster_configuration as module
-from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, Outcome, without_hidden_values
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Outcome, without_hidden_values
 
 pytestmark = pytest.mark.medium
 
@@ -310,7 +310,7 @@ def runner() -> t.Callable[..., Outcome]:
     def run(check: bool = False, **options: t.Any) -> Outcome:
         stdout = io.StringIO()
         exit_code = -1
-        arguments = {"_ansible_check_mode": check, "_ansible_diff": True, **INVOCATION, **options}
+        arguments = {"_ansible_check_mode": check, "_ansible_diff": True, "_ansible_inject_invocation": True, **options}
         with without_hidden_values(), patch_module_args(arguments), contextlib.redirect_stdout(stdout):
             try:
                 module.main()

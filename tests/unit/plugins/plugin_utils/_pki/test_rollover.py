@@ -9,10 +9,10 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import ca_step_is_due
 
-ca_step_errors = FilterModule().filters()["ca_step_errors"]
+ca_step_errors = find_function("_pki.rollover.ca_step_errors")
 
 GROUPS = {"sso_servers": ["m1", "s1"]}
 OLD_CERTIFICATE = {"authorities": ["a1"], "issuer": "a1"}

@@ -9,9 +9,9 @@ from __future__ import annotations
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
 
-environment_errors = FilterModule().filters()["environment_errors"]
+environment_errors = find_function("_preflight.environment.environment_errors")
 
 Arguments = dict[str, t.Any]
 

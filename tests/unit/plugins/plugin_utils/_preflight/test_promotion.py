@@ -9,11 +9,11 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
 
 from ssod.core.ha.eligibility import PLAIN_SERVER_MESSAGE
 
-FILTERS = FilterModule().filters()
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2", "m3"], "sso_servers": ["m1", "m2", "m3", "s1"]}
 CLUSTER = {"sso_cluster": ["m1", "m2"], "sso_servers": ["m1", "m2", "s1"]}
 IN_CLUSTER = {"groups": CLUSTER, "topology": "cluster"}
@@ -44,7 +44,7 @@ def server_info(
 
 
 def promote(info: dict[str, t.Any], host: str = "m2", **arguments: t.Any) -> list[str]:
-    return FILTERS["promotion_errors"](host, look=info, **{"groups": GROUPS, **arguments})
+    return find_function("_preflight.promotion.promotion_errors")(host, info=info, **{"groups": GROUPS, **arguments})
 
 
 def plain(**changes: t.Any) -> dict[str, t.Any]:
@@ -65,8 +65,8 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "no keyring, and a backup": (promote(server_info(held=())), []),
     "no keyring, and no backup": (promote(server_info(held=()), restore=["there is no backup"]), ["there is no backup"]),
     "a lost database": (promote(server_info(**LOST_DATABASE)), ["If it is lost, run restore_database.yml"]),
-    "a plain server, and a backup": (promote(plain(), "s1", trial={"problem": "activation-refused", "conditions": [PLAIN_SERVER_MESSAGE]}), []),
-    "a plain server with a full disk": (promote(plain(), "s1", trial={"problem": "x", "conditions": [PLAIN_SERVER_MESSAGE, "full"]}), ["full"]),
+    "a plain server, and a backup": (promote(plain(), "s1", dry_run={"problem": "activation-refused", "conditions": [PLAIN_SERVER_MESSAGE]}), []),
+    "a plain server with a full disk": (promote(plain(), "s1", dry_run={"problem": "x", "conditions": [PLAIN_SERVER_MESSAGE, "full"]}), ["full"]),
     "a plain server with the keyring only in memory": (promote(plain(), "s1", **NO_BACKUP), ["no backup"]),
     "a plain server that has not noticed the loss": (promote(plain(state="attached"), "s1", **NO_BACKUP), ["no backup"]),
     "a plain server whose master answers": (promote(plain(state="attached") | MASTER_ANSWERS, "s1", **NO_BACKUP), []),
@@ -81,8 +81,8 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "a plain server outside --limit": (promote(plain(), "s1", is_left_out=True), ["without --limit"]),
     "a weaker sealing by accident": (promote(plain(), "s1", hostvars=WITH_TPM), ["does not say how s1 seals"]),
     "a weaker sealing on purpose": (promote(plain(), "s1", hostvars=WITH_TPM | {"s1": {"sso_sealing_with_key": "auto"}}), []),
-    "what ssod has against it": (promote(server_info(), trial={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
-    "an ssod that knows no trial": (promote(server_info(), trial={"problem": "malformed-request", "msg": "x"}), []),
+    "what ssod has against it": (promote(server_info(), dry_run={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
+    "an ssod that knows no trial": (promote(server_info(), dry_run={"problem": "malformed-request", "msg": "x"}), []),
     "another epoch": (promote(server_info(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),
     "another epoch, of which it is the master": (promote(server_info(master="m2", mastership="active"), expected_epoch=2), []),
     "a member of a cluster": (promote(server_info(), **IN_CLUSTER, cluster=ONLINE), []),
@@ -94,7 +94,7 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "an unfit member": (promote(server_info(unfit=["no disk"]), **IN_CLUSTER, cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
     "no member": (promote(server_info(), "s1", **IN_CLUSTER, cluster=ONLINE), ["s1 is not a member of the cluster"]),
     "a database cluster of somebody else's": (
-        promote(server_info(), groups=CLUSTER, topology="database_cluster", database="external", moved="pg", cluster=ONLINE),
+        promote(server_info(), groups=CLUSTER, topology="database_cluster", database="external", database_resource="pg", cluster=ONLINE),
         ["crm_resource --move --promoted --resource pg --node m2"],
     ),
 }
@@ -119,7 +119,7 @@ def candidates(**reasons: str) -> dict[str, t.Any]:
 
 
 def failover(info: dict[str, t.Any], topology: str = "standby_promotion", **arguments: t.Any) -> dict[str, list[str]]:
-    return FILTERS["failover_plan"](info, GROUPS, topology, **{"mode": "promote", **arguments})
+    return find_function("_preflight.failover.failover_plan")(info, GROUPS, topology, **{"mode": "promote", **arguments})
 
 
 STEPPED_DOWN = server_info(master=None, **candidates())
@@ -149,5 +149,5 @@ def test_lost_master_is_replaced_by_a_fit_standby(name: str) -> None:
 
 @pytest.mark.parametrize(("confirmed", "is_active"), [(0.0, True), (5.9, True), (6.0, False), (None, False)])
 def test_master_counts_as_active_for_six_seconds_after_a_confirmation(confirmed: float | None, is_active: bool) -> None:
-    assert FILTERS["master_is_active"]({"master_confirmed_seconds": confirmed}) is is_active
-    assert not FILTERS["master_is_active"](None)
+    assert master_is_active({"master_confirmed_seconds": confirmed}) is is_active
+    assert not master_is_active(None)

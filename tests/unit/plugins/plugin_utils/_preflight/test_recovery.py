@@ -11,10 +11,10 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.internal import FilterModule
+from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import secret_backups
 
-recovery_errors = FilterModule().filters()["recovery_errors"]
+recovery_errors = find_function("_preflight.recovery.recovery_errors")
 
 CheckRecovery = t.Callable[..., list[str]]
 
