@@ -61,7 +61,7 @@ def document_name(path: str) -> str:
         return f"{path}/index"
     if posixpath.basename(path) == "README.md":
         return path.removesuffix("README.md") + "index"
-    return path.removesuffix(".md")
+    return path.removesuffix(".md").removesuffix(".rst")
 
 
 def read(path: str) -> str:
