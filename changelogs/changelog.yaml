@@ -780,7 +780,7 @@ releases:
         \ values,\n  and not only the keyring. To turn this off, set ``sso_offline_max_age``\
         \ to 0.\n* **A master of 0.2.0 makes no snapshots of the new schema 0015.**\
         \ So complete the upgrade in one run. After a downgrade, one SQL statement\n\
-        \  brings the snapshots back (``docs/operations/porting.md``).\n* **Stored\
+        \  brings the snapshots back (``git show c5a46b8d:docs/operations/porting.md``).\n* **Stored\
         \ PEM certificates get their dates by themselves.** One that has expired,\
         \ or soon will, causes the event and the alert ``SsoValueExpires``.\n* ``site.yml``\
         \ no longer begins a new environment on servers that have one.\n\nTo upgrade:\n\
@@ -1172,7 +1172,7 @@ releases:
         \ the newer values until you run ``ssoctl database repair --newer-rows``.\n\
         \nTo upgrade:\n\n1. Run ``ssoctl snapshot create`` on the master.\n2. Install\
         \ 0.4.0 on the control node. Run ``site.yml --check``, and then ``site.yml``\
-        \ with all servers and clients.\n\n``docs/operations/porting.md`` has the\
+        \ with all servers and clients.\n\n``git show c5a46b8d:docs/operations/porting.md`` has the\
         \ details, and the way back.\n"
       security_fixes:
         - docs - the guide for ansible-vault put staging and production into one application.
@@ -1502,7 +1502,7 @@ releases:
         1. Run ``ssoctl snapshot create`` on the master.\n2. Install 0.5.0 on **every**\
         \ control node, because 0.4.0 does not notice an old folder. Run ``site.yml\
         \ --check``, and then ``site.yml`` with all\n   servers and clients.\n\nThe\
-        \ schema of the database is that of 0.4.0. ``docs/operations/porting.md``\
+        \ schema of the database is that of 0.4.0. ``git show c5a46b8d:docs/operations/porting.md``\
         \ has the details.\n"
       security_fixes:
         - The examples and samples that store a secret have ``no_log``, because ``display_args_to_stdout``

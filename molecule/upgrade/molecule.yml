@@ -1,5 +1,5 @@
 ---
-# The master with PostgreSQL beside it, a standby with another Python, and a plain server. The tests install an earlier release on them.
+# The master with PostgreSQL beside it, a standby with another Python, and a plain server. The tests install the previous release on them.
 # Steps: extensions/molecule/config.yml lists them, the playbooks are in molecule/shared or beside this file, and the checks are in tests/.
 platforms:
   - {name: m1, release: trixie, layers: [postgresql], groups: [sso_servers, sso_master, sso_database]}

@@ -28,17 +28,16 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 
-# How the note begins that stands in place of a CA's certificate. The path of the CA follows.
+# Up to release 0.5.0, a run left this note in place of the certificate of a CA that had moved. The path of the CA follows.
 CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
 
 
 class ActionModule(ControlNodeAction):
-    PATH_OPTIONS = ("control_dir", "pki_dir", "default_pki_dir", "passphrase_file", "backup_dir")
+    PATH_OPTIONS = ("control_dir", "pki_dir", "passphrase_file", "backup_dir")
     SPEC = {
         "environment": {"type": "str", "required": True},
         "control_dir": {"type": "path", "required": True},
         "pki_dir": {"type": "path", "required": True},
-        "default_pki_dir": {"type": "path"},
         "make_ca": {
             "type": "dict",
             "options": {
@@ -90,11 +89,9 @@ class ActionModule(ControlNodeAction):
             return locked
         if options["make_ca"]:
             made = self._make_ca(options, files)
-            result = {**(made or {"known": list(verdict.known)}), **locked, "changed": bool(made)}
-        else:
-            result = {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, compared, found)}
-            result["warnings"] = [*locked.get("warnings", ()), *compared.verdict.notes, *compared.verdict.warnings, *read_backup_settings(options).warnings]
-        return {**result, "changed": _leave_note(options, files, self._task.check_mode) or result["changed"]}
+            return {**(made or {"known": list(verdict.known)}), **locked, "changed": bool(made)}
+        warnings = [*locked.get("warnings", ()), *compared.verdict.notes, *compared.verdict.warnings, *read_backup_settings(options).warnings]
+        return {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, compared, found), "warnings": warnings}
 
     def _begin_run(self, options: dict[str, t.Any], compared: comparison.Comparison, found: comparison.HostFiles) -> dict[str, t.Any]:
         """The results that later plays need."""
@@ -164,27 +161,6 @@ def _unmounted_hints(pki_dir: str) -> list[str]:
     runner = find_runner()
     reason = runner.why_not_lasting(os.path.realpath(pki_dir)) if runner and not os.path.exists(pki_dir) else ""
     return [f"in this job of {runner.name}, {pki_dir} {reason}: mount the volume with the files (docs/operations/awx.md)"] if runner and reason else []
-
-
-def _leave_note(options: dict[str, t.Any], files: ControlNodeFiles, check_mode: bool) -> bool:
-    """If only sso_control_dir says where the CA is, leave a note in the default folder. Returns whether that is a change.
-
-    The oldest playbooks do not know sso_control_dir. If they find no CA in the default folder, they make one and give it to every host. They
-    stop if they find a file ca.pem without a key.
-    """
-    if find_runner() or not options["uses_ca"]:
-        return False  # the home directory of a job does not last
-    directory, default = options["pki_dir"], options["default_pki_dir"]
-    has_moved = default and directory == f"{options['control_dir']}/pki" and os.path.realpath(default) != os.path.realpath(directory)
-    if not has_moved or not os.path.isfile(f"{directory}/{options['authorities'][0]}.pem") or os.path.exists(f"{default}/ca.pem"):
-        return False
-    reason = "This file stops playbooks that would make a second CA here. See docs/operations/control-node.md of the collection holdfast.sso."
-    try:
-        if not check_mode:
-            files.write_public(f"{default}/ca.pem", CA_MOVED_NOTE + os.fsencode(f"{directory}\n{reason}\n"))
-    except ControlNodeFileError:
-        return False  # other playbooks cannot make a CA there either
-    return True
 
 
 def _refuse_wrong_folder(options: dict[str, t.Any], files: ControlNodeFiles, inventories: t.Sequence[str]) -> None:

@@ -8,13 +8,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
-# What each member of a request does, and the first release that knows it. Older servers have no problem of their own for that.
-_NEW_MEMBERS = {"generate": ("generate values", "0.3.0"), "expires": ("keep dates", "0.3.0")}
 _RULE_CONVERTERS: dict[str, t.Callable[[t.Any], t.Any]] = {"length": int, "characters": str}
 
 
@@ -33,14 +30,3 @@ def parse_generation_rules(items: t.Iterable[t.Any]) -> dict[str, dict[str, t.An
                 "write a rule as {name: FIELD, length: 32, characters: alphanumeric}",
             ) from None
     return rules
-
-
-@contextlib.contextmanager
-def explaining_old_server() -> t.Iterator[None]:
-    try:
-        yield
-    except SsodRefusal as refusal:
-        for member, (purpose, release) in _NEW_MEMBERS.items():
-            if f"{member} is not known here" in refusal.detail:
-                refusal.next_step = f"this server is too old to {purpose}: upgrade it to {release} or later, with site.yml"
-        raise

@@ -35,12 +35,13 @@ def server_view(response: t.Mapping[str, t.Any]) -> Fields:
 
 
 def status_view(response: t.Mapping[str, t.Any]) -> Fields:
-    """What the module server_info returns for this answer to GET /v1/status."""
+    """What the module server_info returns for this answer to GET /v1/status.
+
+    It must accept the answer of every release, because site.yml reads it to refuse an upgrade from an old one.
+    """
     servers = response["servers"]
     return {
-        # Up to release 0.2.0, only the sentence says that a server was removed.
-        "server": {"removed": response["server"]["sentence"].startswith("REMOVED"), **response["server"]},
-        **{name: response[name] for name in ("database", "environment")},
+        **{name: response[name] for name in ("server", "database", "environment")},
         # None means "not known". An empty list would mean that no server is enrolled.
         "servers": None if servers is None else [server_view(server) for server in servers],
         "standbys": response.get("standbys"),

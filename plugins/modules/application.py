@@ -341,7 +341,7 @@ def application_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[st
     body.update({name: params[name] for name in OPTIONAL_APPLICATION_FIELDS if params[name] is not None})
     for option in ("flags", "history"):
         given = {name: value for name, value in (params[option] or {}).items() if value is not None}
-        if given:  # an older ssod refuses `history`, even if it is empty
+        if given:
             body[option] = given
     return {**body, "data_loss": params["data_loss"], "if_version": before.get("version", 0)}
 

@@ -169,7 +169,7 @@ new_dates:
 import contextlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._generation import explaining_old_server, parse_generation_rules
+from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
@@ -198,7 +198,7 @@ def find_application_config(configs: t.Iterable[t.Mapping[str, t.Any]], applicat
 
 
 def config_request_body(before: Fields, values: Fields, rules: Fields, params: Fields) -> Fields | None:
-    """None if there is nothing to ask for. It has only the members that the task needs, because older servers refuse the others."""
+    """None if there is nothing to ask for. It has only the members that the task needs."""
     others = {"generate": rules} if rules else {}
     if params["update"] == "on_create" and before["state"] == "present":
         return others or None
@@ -283,7 +283,7 @@ class ConfigChange:
             if "if_version" in (body or ()) and (any(response["changes"].values()) or response.get("new_dates")):
                 raise
         self.new_dates = response.get("new_dates", [])
-        with contextlib.suppress(SsodError):  # the change is made, and servers before 0.2.0 have no history
+        with contextlib.suppress(SsodError):  # the change is made, so a failed read must not fail the task
             self._warn_of_losses(response["changes"])
             self._warn_of_second_values(rules.keys() & response["changes"]["added"])
         return plan_config_write(self.before, response, body or {}), response["changes"]
@@ -296,8 +296,7 @@ class ConfigChange:
             absent = f"configuration {self._name}" if self._application_exists else f"application {self._application}"
             self._module.warn(f"the {absent} is absent: check mode expects an earlier task to create it")
             return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
-        with explaining_old_server():
-            return self._module.api.put(*self._address, body=body, dry_run=dry_run)
+        return self._module.api.put(*self._address, body=body, dry_run=dry_run)
 
     def _warn_of_losses(self, changes: Fields) -> None:
         if self.before["state"] == "absent" or not (changes["changed"] or changes["removed"]):

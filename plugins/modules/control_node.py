@@ -36,11 +36,6 @@ options:
     description: The CA's directory on the control node. A relative path begins at the directory in which the playbook was started.
     type: path
     required: true
-  default_pki_dir:
-    description:
-      - Where playbooks that do not know O(control_dir) look for the CA. If there is none, the task leaves a note there that stops them.
-    type: path
-    version_added: 0.2.0
   make_ca:
     description: If nothing is refused, make this CA unless it exists, as M(holdfast.sso.ca) does.
     type: dict

@@ -112,7 +112,7 @@ changes:
       type: list
       elements: str
     removed:
-      description: Those of the fields that have no value any more. Servers of release 0.2.0 do not return it.
+      description: Those of the fields that have no value any more.
       type: list
       elements: str
     written_back_at:

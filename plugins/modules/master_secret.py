@@ -235,7 +235,7 @@ def ensure_master_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan,
 
 def ensure_next_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Make sure that there is a next secret."""
-    predates_removal = before["next_key_id"] is not None and bool(module.api.get("secret", "rotation").get("predates_removal"))
+    predates_removal = before["next_key_id"] is not None and module.api.get("secret", "rotation")["predates_removal"]
     plan = plan_next_secret(before, module.params["max_age"], datetime.datetime.now(datetime.timezone.utc), predates_removal=predates_removal)
 
     def act() -> Fields:

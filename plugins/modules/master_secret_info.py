@@ -95,9 +95,7 @@ rotation:
       description: How many current values are under each key id.
       type: dict
     predates_removal:
-      description:
-        - Whether a removed server may have the next secret, or the current one if there is no next one.
-        - V(none) if C(ssod) is too old to say.
+      description: Whether a removed server may have the next secret, or the current one if there is no next one.
       type: bool
 """
 
@@ -111,7 +109,7 @@ def main() -> None:
         secret = master_secret_view(module.api.get("secret"))
         rotation = module.api.get("secret", "rotation") if module.params["rotation"] else None
         # Rename `values` to `counts`: in a template, `rotation.values` would be the method that every dictionary has.
-        progress = rotation and {"left": rotation["left"], "counts": rotation["values"], "predates_removal": rotation.get("predates_removal")}
+        progress = rotation and {"left": rotation["left"], "counts": rotation["values"], "predates_removal": rotation["predates_removal"]}
         module.exit_unchanged(secret=secret, rotation=progress)
 
 

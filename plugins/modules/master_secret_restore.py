@@ -60,7 +60,6 @@ options:
   keep_prunes:
     description:
       - If V(true), a pruned secret comes back only if the database needs it. By default, a restore cancels the prune of each secret in the backup.
-      - An C(ssod) before 0.4.0 always cancels it, and the task then warns.
     type: bool
     default: false
     version_added: 0.4.0
@@ -108,7 +107,6 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SPEC: dict[str, t.Any] = {**BACKUP_SPEC, "keep_prunes": {"type": "bool", "default": False}}
 
@@ -119,21 +117,10 @@ def plan_secret_restore(response: t.Mapping[str, t.Any], path: str) -> ChangePla
     return ChangePlan(changed=response["changed"], predicted=restored)
 
 
-def restore(module: SsoModule) -> Fields:
-    if module.params["keep_prunes"]:
-        try:
-            return send_backup(module, "restore", dry_run=module.check_mode, keep_prunes=True)
-        except SsodError as error:
-            if error.problem != "malformed-request":
-                raise
-        module.warn("this ssod also restores secrets that were pruned after the backup was made: if you have pruned one, prune it again")
-    return send_backup(module, "restore", dry_run=module.check_mode)
-
-
 def main() -> None:
     module = SsoModule(SPEC, returns="restored", **BACKUP_RULES)
     with module.reporting_errors():
-        response = restore(module)
+        response = send_backup(module, "restore", dry_run=module.check_mode, keep_prunes=module.params["keep_prunes"])
         plan = plan_secret_restore(response, os.path.abspath(module.params["path"]))
         after = plan.predicted
         module.exit_with_diff(plan, {} if plan.changed else after, after)

@@ -36,11 +36,6 @@ options:
     description: The text of each program, by its name.
     type: dict
     default: {}
-  ssoctl_command:
-    description: A command that the host's C(ssoctl) must have for the test.
-    type: str
-    default: snapshot unpack
-    version_added: 0.3.0
   state:
     description: With V(empty), the module makes the directories again.
     type: str
@@ -90,7 +85,6 @@ SPEC: dict[str, t.Any] = {
     "credentials": {"type": "path", "required": True},
     "unit": {"type": "str", "required": True},
     "programs": {"type": "dict", "default": {}},
-    "ssoctl_command": {"type": "str", "default": "snapshot unpack"},
     "state": {"type": "str", "choices": ["empty", "absent"], "default": "empty"},
 }
 INSTALLED_SSOCTL = "/opt/ssod/current/bin/ssoctl"
@@ -119,11 +113,9 @@ def make_place(place: pathlib.Path, credentials: pathlib.Path, programs: t.Mappi
         (place / name).chmod(mode)
 
 
-def has_suitable_ssod(module: AnsibleModule) -> bool:
-    """An older ssod does not have this command, and a client lacks the packages for it."""
-    if not os.path.exists(INSTALLED_SSOCTL) or (read_file_if_exists(INSTALLED_BUILD) or b"").strip().endswith(b"-client"):
-        return False
-    return module.run_command([INSTALLED_SSOCTL, *module.params["ssoctl_command"].split(), "--help"])[0] == 0
+def has_suitable_ssod() -> bool:
+    """A client lacks the packages that open a snapshot or a dump."""
+    return os.path.exists(INSTALLED_SSOCTL) and not (read_file_if_exists(INSTALLED_BUILD) or b"").strip().endswith(b"-client")
 
 
 def main() -> None:
@@ -141,7 +133,7 @@ def main() -> None:
         make_place(place, credentials, module.params["programs"])
     except OSError as error:
         module.fail_json(msg=f"the scratch place {place} cannot be used: {error}")
-    module.exit_json(changed=True, has_ssod=has_suitable_ssod(module))
+    module.exit_json(changed=True, has_ssod=has_suitable_ssod())
 
 
 if __name__ == "__main__":

@@ -68,8 +68,6 @@ def server_problem(*, result: Result) -> str:
     server = result.get("server")
     if server is None:
         return " ".join(str(result.get("msg") or "it does not answer").split())
-    if result["forgotten_changes"] is None:
-        return f"ssod {server['version']} is too old: upgrade it with site.yml"
     return "" if result["database"]["reachable"] and server["can_encrypt"] else server["sentence"]
 
 
@@ -138,8 +136,7 @@ def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]
         if each.get("rc") == 1 and (refusals := [f"{host}: {line[4:]}" for line in lines if line.startswith("  - ")]):
             errors += refusals
         elif each.get("rc") != 0 and not _has_no_deliveries(each):
-            reason = "it has an earlier release" if "--pending" in "".join(lines) else _describe_silence(each)
-            warnings.append(f"{host} cannot say whether the new value of {entry} fits into its deliveries: {reason}")
+            warnings.append(f"{host} cannot say whether the new value of {entry} fits into its deliveries: {_describe_silence(each)}")
     advice = "Next: correct the template, deliver it, and run this with -e sso_resume=true. To discard the value, also add -e sso_discard=true"
     return {"errors": errors and [*errors, advice], "warnings": warnings}
 

@@ -118,7 +118,7 @@ def _describe_place(place: Fields) -> str:
         return f"FAILS ({' '.join(place['error'].split())}); {newest}"
     if place["overdue"]:
         return f"OVERDUE; {newest}"
-    if place.get("removal_error"):  # an older ssod does not send it
+    if place["removal_error"]:
         return f"saves, but CANNOT REMOVE old snapshots ({place['removal_error']}); {newest}"
     return f"works; {newest}" if place["snapshot"] else f"{newest} (see ssoctl snapshot status)"
 

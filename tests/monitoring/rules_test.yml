@@ -64,37 +64,21 @@ tests:
         eval_time: 90s
         exp_samples: [{labels: "{}", value: 1}]
 
-  - name: a standby without a current copy, or one that does not answer, cannot be promoted
+  - name: a standby that is not fit, or one that does not answer, cannot be promoted
     interval: 1m
     input_series:
       - {series: 'ssod_may_become_master{environment="prod",server="m1"}', values: "1x30"}
       - {series: 'ssod_may_become_master{environment="prod",server="m2"}', values: "1x30"}
       - {series: 'ssod_may_become_master{environment="one",server="o1"}', values: "1x30"}
-      - {series: 'ssod_sealed_copy_current{environment="prod",server="m1"}', values: "1x30"}
-      - {series: 'ssod_sealed_copy_current{environment="prod",server="m2"}', values: "1x10 0x20"}
-      - {series: 'ssod_sealed_copy_current{environment="one",server="o1"}', values: "1x30"}
+      - {series: 'ssod_fit_as_master{environment="prod",server="m1"}', values: "1x30"}
+      - {series: 'ssod_fit_as_master{environment="prod",server="m2"}', values: "1x10 0x20"}
+      - {series: 'ssod_fit_as_master{environment="one",server="o1"}', values: "1x30"}
       - {series: 'ssod_master_active{environment="prod",server="m1"}', values: "1x30"}
       - {series: 'ssod_master_active{environment="prod",server="m2"}', values: "0x30"}
       - {series: 'ssod_master_active{environment="one",server="o1"}', values: "1x30"}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="SsoNoPromotableStandby"}', eval_time: 9m}
       - {expr: 'ALERTS{alertname="SsoNoPromotableStandby", alertstate="firing"}', eval_time: 14m}
-      - expr: count by (environment) (ALERTS{alertname="SsoNoPromotableStandby", alertstate="firing"})
-        eval_time: 17m
-        exp_samples: [{labels: '{environment="prod"}', value: 1}]
-
-  - name: a standby with a current copy that is not fit for another reason cannot be promoted
-    interval: 1m
-    input_series:
-      - {series: 'ssod_may_become_master{environment="prod",server="m1"}', values: "1x30"}
-      - {series: 'ssod_may_become_master{environment="prod",server="m2"}', values: "1x30"}
-      - {series: 'ssod_sealed_copy_current{environment="prod",server="m2"}', values: "1x30"}
-      - {series: 'ssod_fit_as_master{environment="prod",server="m1"}', values: "1x30"}
-      - {series: 'ssod_fit_as_master{environment="prod",server="m2"}', values: "1x10 0x20"}
-      - {series: 'ssod_master_active{environment="prod",server="m1"}', values: "1x30"}
-      - {series: 'ssod_master_active{environment="prod",server="m2"}', values: "0x30"}
-    promql_expr_test:
-      - {expr: 'ALERTS{alertname="SsoNoPromotableStandby"}', eval_time: 9m}
       - expr: count by (environment) (ALERTS{alertname="SsoNoPromotableStandby", alertstate="firing"})
         eval_time: 17m
         exp_samples: [{labels: '{environment="prod"}', value: 1}]
@@ -220,8 +204,8 @@ tests:
     input_series:
       - {series: 'ssod_takeover_timestamp_seconds{environment="prod",server="m1"}', values: "0x6 30x200"}
       - {series: 'ssod_takeover_timestamp_seconds{environment="prod",server="m2"}', values: "0x6 30x200"}
-      - {series: 'ssod_master_active{environment="prod",server="m1"}', values: "0x200"}
-      - {series: 'ssod_master_active{environment="prod",server="m2"}', values: "0x6 1x200"}
+      - {series: 'ssod_took_over{environment="prod",server="m1"}', values: "0x200"}
+      - {series: 'ssod_took_over{environment="prod",server="m2"}', values: "0x6 1x200"}
     promql_expr_test:
       - expr: count by (server) (ALERTS{alertname="SsoMasterReplaced", alertstate="firing"})
         eval_time: 60s

@@ -59,8 +59,7 @@ def test_reference_lists_every_public_playbook() -> None:
 
 
 def test_index_lists_every_page() -> None:
-    """Runbooks and generated pages have an index of their own, and ADRs are listed as a folder. A page that has moved is only a link."""
+    """Runbooks and generated pages have an index of their own, and ADRs are listed as a folder."""
     pages = {str(page.relative_to(PROJECT / "docs")) for page in PROJECT.glob("docs/*/*.md") if page.parent.name != "runbooks"}
-    pages -= {"operations/scaling.md", "operations/status-page.md"}
     assert pages
     assert pages - set(re.findall(r"\]\(([^)]+)\)", read_prose(PROJECT / "docs" / "README.md"))) == set()

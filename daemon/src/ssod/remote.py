@@ -1,7 +1,6 @@
 """Connects a host to the SSO servers that its client.toml lists, with the host's certificate."""
 
 import errno
-import os
 import shlex
 import socket
 import ssl
@@ -69,18 +68,11 @@ def _check_pem_file(path: str) -> None:
 
 
 def read_client_config(path: Path) -> ClientConfig:
-    """A relative path begins at the file's directory. If no file is there, it begins at the working directory, as in 0.3.0.
-
-    Raises OSError, ValueError.
-    """
+    """A relative path begins at the file's directory. Raises OSError, ValueError."""
     config = msgspec.convert(tomllib.loads(path.read_text(encoding="utf-8-sig")), ClientConfig)
     config.names_by_address()
-
-    def find(name: str) -> str:
-        beside = path.resolve().parent / name
-        return name if not os.path.exists(beside) and os.path.exists(name) else str(beside)
-
-    return replace(config, certificate=find(config.certificate), key=find(config.key), ca=find(config.ca))
+    folder = path.resolve().parent
+    return replace(config, certificate=str(folder / config.certificate), key=str(folder / config.key), ca=str(folder / config.ca))
 
 
 class RemoteClient(Client):

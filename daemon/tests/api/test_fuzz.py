@@ -197,7 +197,6 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/peer/copy/keep", {"application": "app", "name": "in", "version": 1, "updated_at": 1}),
     ("POST", "/v1/peer/copy/authors", {"table": "config", "keys": [["app", "a"]]}),
     ("POST", "/v1/peer/copy/states", {"table": "config", "keys": [["app", "a"]]}),
-    ("POST", "/v1/peer/copy/rows", {"table": "config", "keys": [["app", "a"]]}),
 ]
 
 texts = st.text(max_size=10)

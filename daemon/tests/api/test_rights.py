@@ -211,7 +211,6 @@ PATHS_WITHOUT_ROLE = {
     ("POST", "/v1/peer/ledger"),
     ("POST", "/v1/peer/keyring/borrow"),
     ("POST", "/v1/peer/copy/keys"),
-    ("POST", "/v1/peer/copy/rows"),
     ("POST", "/v1/peer/copy/states"),
     ("POST", "/v1/peer/copy/authors"),
     ("POST", "/v1/peer/epoch"),

@@ -22,12 +22,13 @@ def config(tmp_path: Path) -> Path:
     return folder / "client.toml"
 
 
-def test_paths_begin_at_the_folder_or_else_at_the_working_directory(config: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_paths_begin_at_the_folder_and_never_at_the_working_directory(config: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(config.parents[1])
-    config.with_name("ca.pem").rename("ca.pem")
     Path("client.key").write_text("another one")
-    loaded = load_client_config(config)
-    assert (loaded.key, loaded.ca) == (str(config.with_name("client.key")), "ca.pem")
+    assert load_client_config(config).key == str(config.with_name("client.key"))
+    config.with_name("ca.pem").rename("ca.pem")
+    with pytest.raises(UsageError, match=r"me/ca\.pem cannot be read"):
+        load_client_config(config)
 
 
 def test_encrypted_key_is_named(config: Path) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 
 import pytest
-from keys import counting_random, make_keyring, secret
+from keys import counting_random, make_keyring
 from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
@@ -540,23 +540,6 @@ def test_database_from_before_the_first_secret_gets_no_second_one(run: Run) -> N
             await m1.secret.generate(ADMIN)
         await m1.repair.repair(ADMIN, dry_run=False)
         assert (m1.node.key_id, m1.node.health.can_encrypt) == (key_id, True)
-
-    run(scenario)
-
-
-def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run) -> None:
-    """That master cannot take the secret. So the server must not fetch the master's keyring again and again."""
-
-    async def scenario(world: World) -> None:
-        timeline = Timeline(world)
-        m1, m2 = await timeline.begin("m1", "m2")
-        world.network.old_versions.add("m1")
-        await m2.ha.keyring_store.update_if_present(lambda keyring: keyring.with_secret(secret(9)))
-        await timeline.poll(m2)
-        lines = len(m1.audit.lines)
-        await timeline.settle()
-        assert secret(9).id.hex() in m2.node.held_key_ids
-        assert (len(m1.audit.lines), m2.node.is_attached) == (lines, True)
 
     run(scenario)
 

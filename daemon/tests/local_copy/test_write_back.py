@@ -37,7 +37,7 @@ async def repair(site: Site, choice: NewerRowsChoice | None, *, dry_run: bool = 
     return result.newer
 
 
-@pytest.mark.parametrize("source", ["all servers", "a server of 0.3.0"])
+@pytest.mark.parametrize("source", ["all servers", "a plain server"])
 def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_site: OnSite, source: str) -> None:
     async def scenario(site: Site) -> None:
         m1 = site["m1"]
@@ -56,7 +56,6 @@ def test_restore_brings_back_configurations_and_rights_and_lists_deletions(on_si
             await go_back(site, snapshot)
         else:
             await site.catch_up()
-            site.world.network.without_states |= {"m2", "s1"}
             site.cut_off("m2")
             site.stop("m1")
             site.copy_path("m1").unlink()
@@ -228,10 +227,6 @@ def test_nothing_crosses_between_applications_with_the_same_name(on_site: OnSite
         assert [await password(site["m2"], name, bob) for name in ("first", "second")] == ["DatabaseUnavailable", "of bob"]
         await site.bring_database_back()
         await site.start("m1")
-        site.world.network.without_states.add("m2")
-        assert "m2 would erase" in (await repair(site, "restore")).skipped[0]
-        assert (site["m1"].node.ledger.repairs, site.sql("SELECT name FROM config")) == (0, [("first",)])
-        site.world.network.without_states.clear()
         found = await repair(site, "restore")
         assert (len(found.rows), found.skipped) == (2, [])
         assert [await password(site["m1"], name, bob) for name in ("first", "second")] == ["ConfigNotFound", "of bob"]

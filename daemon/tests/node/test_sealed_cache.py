@@ -150,7 +150,7 @@ def test_confirmation_by_the_master_is_saved_once_a_minute(run: Run) -> None:
         await advance(1)
         assert confirmed_at() == first + 60
         assert m1.node.keyring is not None
-        world.network.answer = KeyringResponse(1, m1.node.keyring.with_secret(secret(9)))
+        world.network.answer = KeyringResponse(1, m1.node.keyring.with_secret(secret(9)), m1.node.ledger.digest)
         await advance(1)
         assert confirmed_at() == first + 61
         s1.sealed.destroy()

@@ -72,7 +72,7 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
     (file,) = tmp_path.iterdir()
     assert file.stat().st_mode & 0o777 == 0o600
     content = file.read_bytes()
-    assert content.startswith(SEALED_COPY_MAGIC_V1)
+    assert content.startswith(SEALED_COPY_MAGIC_V2)
     assert b"epoch" not in content
     assert keyring.current.secret.reveal() not in content
 
@@ -138,14 +138,11 @@ def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
     assert len(list(tmp_path.iterdir())) == 1
 
 
-def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
-    """So the previous release can read it after a downgrade. A cache or another type of key needs a new version, which is in the
-    first line.
-    """
+def test_first_line_tells_a_copy_from_a_cache(tmp_path: Path) -> None:
     file = tmp_path / "keyring.sealed"
     for name, confirmed, magic in (
-        (SEALING_KEY_CREDENTIAL, None, SEALED_COPY_MAGIC_V1),
-        ("file", None, SEALED_COPY_MAGIC_V1),
+        (SEALING_KEY_CREDENTIAL, None, SEALED_COPY_MAGIC_V2),
+        ("file", None, SEALED_COPY_MAGIC_V2),
         (TPM, None, SEALED_COPY_MAGIC_V2),
         (SEALING_KEY_CREDENTIAL, CONFIRMED, SEALED_CACHE_MAGIC),
     ):
@@ -156,8 +153,19 @@ def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
         assert found is not None
         assert (found.key_name, found.confirmed) == (name, confirmed)
     sealed_copy(tmp_path).write(make_keyring(1))
-    content = file.read_bytes().removeprefix(SEALED_COPY_MAGIC_V1)
-    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], SEALED_COPY_MAGIC_V1) == make_keyring(1).to_document()
+    header = SEALED_COPY_MAGIC_V2 + b"sealing-key\n"
+    content = file.read_bytes().removeprefix(header)
+    plaintext = Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], header)
+    assert plaintext == b'{"keyring":%s,"vouched":null}' % make_keyring(1).to_document()
+
+
+@pytest.mark.parametrize("name", [SEALING_KEY_CREDENTIAL, "file"])
+def test_copy_of_version_1_is_read(tmp_path: Path, name: str) -> None:
+    document = make_keyring(1).to_document()
+    (tmp_path / "keyring.sealed").write_bytes(SEALED_COPY_MAGIC_V1 + key(name).seal(document, SEALED_COPY_MAGIC_V1))
+    found = sealed_copy(tmp_path, key(TPM), key(name)).read()
+    assert found is not None
+    assert (found.keyring.to_document(), found.key_name, found.confirmed) == (document, name, None)
 
 
 def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:

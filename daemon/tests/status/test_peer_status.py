@@ -10,19 +10,16 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
 def test_report_contains_every_server(run: Run) -> None:
-    """One server works, one does not answer, one cannot encrypt, and one has an earlier version."""
+    """One server works, one does not answer, and one cannot encrypt."""
 
     async def scenario(world: World) -> None:
-        m1, _, _, s3 = await world.servers("m1", "s1", "s2", "s3")
+        m1, _, s2 = await world.servers("m1", "s1", "s2")
         world.network.disconnected.add("s1")
-        world.network.old_versions.add("s2")
-        s3.audit.full = True
-        master, cut, old, full = await m1.peer_status.collect(ADMIN, selftest=True)
-        assert [each.name for each in (master, cut, old, full)] == ["m1", "s1", "s2", "s3"]
+        s2.audit.full = True
+        master, cut, full = await m1.peer_status.collect(ADMIN, selftest=True)
+        assert [each.name for each in (master, cut, full)] == ["m1", "s1", "s2"]
         assert (master.answers, master.proved, master.problem) == (True, True, "")
         assert (cut.answers, cut.proved, cut.problem) == (False, None, "no answer from s1")
-        assert (old.answers, old.proved, old.state) == (True, None, "attached")
-        assert "earlier version" in old.problem
         assert (full.answers, full.proved, full.problem) == (True, False, "no space left")
 
     run(scenario)

@@ -34,7 +34,6 @@ from ssod.common.ports import (
     PeerFailed,
     PeerNotMaster,
     PeerRefusedAsRevoked,
-    PeerTooOld,
 )
 from ssod.config import AccessConfig, Config, DatabaseConfig, ServerConfig
 from ssod.core.access import Caller, RoleGrants
@@ -61,7 +60,7 @@ from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
@@ -183,8 +182,6 @@ class Network:
         self.disconnected: set[str] = set()
         self.silent: set[str] = set()
         self.isolated: set[str] = set()  # hosts that reach no other one either
-        self.old_versions: set[str] = set()  # hosts with an earlier version
-        self.without_states: set[str] = set()  # hosts that answer about their copy as release 0.3.0 does
         self.is_waiting = asyncio.Event()  # set when a host waits for one that does not answer
         self.fetches: list[str] = []
         self.waits: list[float] = []  # how long each fetch asked the master to wait; this network never waits
@@ -205,11 +202,11 @@ class Network:
         except SsodError as error:
             failed = PeerNotMaster if isinstance(error, NotMaster) else PeerFailed
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None
-        digest = None if master.name in self.old_versions else self.hosts[master.name].node.ledger.digest
+        digest = self.hosts[master.name].node.ledger.digest
         return KeyringResponse(epoch, Keyring.from_document(document) if document else None, digest)
 
     async def fetch_ledger(self, caller: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
-        if server.name in self.disconnected | self.silent | self.old_versions or server.name not in self.hosts:
+        if server.name in self.disconnected | self.silent or server.name not in self.hosts:
             raise PeerFailed(f"no answer from {server.name}")
         host = self.hosts[server.name]
         self._refuse_revoked(caller, server.name)
@@ -227,8 +224,6 @@ class Network:
         """The host, if it answers this caller."""
         if server.name in self.disconnected | self.silent or caller in self.disconnected or server.name not in self.hosts:
             raise PeerFailed(f"no answer from {server.name}")
-        if server.name in self.old_versions:
-            raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
         self._refuse_revoked(caller, server.name)
         if caller not in self.hosts[server.name].node.view.enrolled:
             raise PeerFailed(f"{caller} is not enrolled")
@@ -256,8 +251,6 @@ class Network:
     async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerLook:
         if server.name in self.disconnected:
             raise PeerFailed(f"no answer from {server.name}")
-        if server.name in self.old_versions:
-            raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
         return await self.hosts[server.name].peer_status.local_status(ADMIN, selftest=selftest)
 
 
@@ -298,12 +291,7 @@ class PeerLink:
     async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
         return await self._network.reach(self._name, server).copy_offers.list_keys(table, after)
 
-    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows:
-        return await self._network.reach(self._name, server).copy_offers.read_rows(table, keys)
-
     async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
-        if server.name in self._network.without_states:
-            raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
         return await self._network.reach(self._name, server).copy_offers.read_states(table, keys)
 
     async def read_copied_authors(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedAuthors:

@@ -37,7 +37,7 @@ class Release:
         self.collection = collection
         self._source = collection / "daemon" / "src" / "ssod"
         self.number = _read_constant(self._source / "__init__.py", "__version__")
-        self.revision = _read_constant(_first_existing(self._source, "db/schema.py", "storage/schema.py"), "REVISION")
+        self.revision = _read_constant(self._source / "db" / "schema.py", "REVISION")
 
     @property
     def collections(self) -> Path:
@@ -101,14 +101,9 @@ def from_git(commit: str, directory: Path) -> Release:
 
 @cache
 def _wheelhouse(collection: Path, python: str) -> dict[str, str]:
-    script = _first_existing(collection, "roles/server/files/wheelhouse", "scripts/wheelhouse")
+    script = collection / "roles/server/files/wheelhouse"
     build: dict[str, str] = json.loads(subprocess.check_output([sys.executable, script, "--python", python]))
     return build
-
-
-def _first_existing(directory: Path, *names: str) -> Path:
-    """Find a file that has another path in earlier releases."""
-    return next(directory / name for name in names if (directory / name).exists())
 
 
 def _read_constant(file: Path, name: str) -> str:

@@ -17,6 +17,19 @@ def password(env: Environment, host: str, path: str) -> str | None:
     return None if status == 404 else answer["properties"]["password"]
 
 
+@pytest.mark.parametrize("options", [(), ("--check",)])
+def test_release_before_the_previous_one_is_refused(env: Environment, options: tuple[str, ...]) -> None:
+    """Only the name of the build is old. It is a link to the real build, so the running ssod does not notice."""
+    real, alias = env.ssh("s1", "readlink /opt/ssod/current").strip(), "/opt/ssod/0.4.0+000000000000-py3.13"
+    env.ssh("s1", f"ln -s {real} {alias} && ln -sfn {alias} /opt/ssod/current")
+    try:
+        run = env.run_failing_playbook("site", *options)
+    finally:
+        env.ssh("s1", f"ln -sfn {real} /opt/ssod/current && rm {alias}")
+    assert [text for text in ("s1 has ssod 0.4.0", "commit c5a46b8d") if text not in run.text] == []
+    assert run.changed == 0
+
+
 def test_old_server_follows_the_upgraded_master(env: Environment, previous: Release) -> None:
     env.api("m1", "PUT", APPLICATION, {"enabled": True, "users": ["user:root"], "fields": [{"name": "password", "masked": True}]})
     env.run_playbook("site", "--limit", "m1,m2")
@@ -50,7 +63,7 @@ def test_old_plain_server_is_promoted_from_the_backup(env: Environment, previous
     before = password(env, "s1", f"{APPLICATION}/config/s1")
     for host in ("m2", "m1"):
         env.ssh(host, "systemctl stop ssod")
-    assert "this ssod also restores secrets that were pruned" not in env.run_playbook("promote_master", "-e", "sso_new_master=s1").text
+    env.run_playbook("promote_master", "-e", "sso_new_master=s1")
     assert (env.server("s1")["version"], password(env, "s1", f"{APPLICATION}/config/s1")) == (previous.version, before)
     for host in ("m1", "m2"):
         env.ssh(host, "systemctl start ssod")

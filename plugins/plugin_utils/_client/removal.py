@@ -64,10 +64,7 @@ def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], pki_
 def collect_logs(*, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, str]:
     """The output of `ssoctl audit summary` on each server, or why there is none."""
     results = {name: hostvars[name].get("__sso_client_log", {}) for name in servers}
-    return {
-        name: "its release is too old: run site.yml" if "summary" in each.get("stderr", "") else each.get("stdout") or each.get("stderr") or each.get("msg", "")
-        for name, each in results.items()
-    }
+    return {name: each.get("stdout") or each.get("stderr") or each.get("msg", "") for name, each in results.items()}
 
 
 def _find_errors(removal: Removal, has_certificate: bool) -> list[str]:

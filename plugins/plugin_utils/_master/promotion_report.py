@@ -165,7 +165,8 @@ def _format_servers(run: Promotion) -> str:
             lines.append(row(each["name"], each["state"], each["mastership"], each["epoch"], (each["key_id"] or "-")[:8], result))
         else:
             lines.append(f"{each['name']:16} NO ANSWER: {each['problem']}")
-    lines += [f"{name:16} not enrolled: run site.yml" for name in sorted(set(run.servers) - {each["name"] for each in states})]
+    if states:  # without an answer, nobody knows which servers are enrolled
+        lines += [f"{name:16} not enrolled: run site.yml" for name in sorted(set(run.servers) - {each["name"] for each in states})]
     return "\n".join(lines)
 
 

@@ -22,6 +22,6 @@ def format_steps(steps: t.Iterable[Step]) -> str:
 
 
 def describe_selftest(selftest: ServerInfo, *, info: ServerInfo, check_mode: bool) -> Step:
-    """`selftest` is the result of server_info with that option. `info` is an earlier result, for an ssod that cannot ask the others."""
+    """`selftest` is the result of server_info with that option. `info` is an earlier result, for a run without a self-test."""
     states = server_states(info, selftest)
     return "encrypted and decrypted", "would be tried" if check_mode else f"on {len(states['proved'])} of {len(states['answering'])} servers"

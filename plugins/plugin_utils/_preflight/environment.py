@@ -19,9 +19,11 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import inventory_group_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import list_attached
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE, Survey, new_environment_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.releases import old_release_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     STANDBY_TOPOLOGY,
     Groups,
+    ServerInfo,
     ServerInfos,
     abbreviate_names,
 )
@@ -48,6 +50,7 @@ class EnvironmentPreflight:
     may_be_new: bool = False
     restores_database: bool = False
     lost: t.Sequence[str] = ()
+    others: t.Sequence[ServerInfo] = ()  # the states of hosts that --limit leaves out, each with its name as `item`
 
     def hosts(self, group: str) -> list[str]:
         return list(self.groups.get(group, ()))
@@ -100,9 +103,11 @@ def environment_errors(env: EnvironmentPreflight) -> list[str]:
     errors = inventory_group_errors(env.groups, env.sources or ())
     if errors or env.looks is None:
         return errors
+    states = {**{each["item"]: each for each in env.others if each["item"] in env.hosts("sso_servers")}, **env.server_infos}
+    errors = [*old_release_errors(states, lost=env.lost, is_restoring=env.restores_database), *_topology_errors(env)]
     if env.restores_database:
-        return [*_topology_errors(env), *(_silent_database_errors(env) if env.topology != "database_cluster" else ())]
-    return [*_topology_errors(env), *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env)]
+        return [*errors, *(_silent_database_errors(env) if env.topology != "database_cluster" else ())]
+    return [*errors, *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env)]
 
 
 def _topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:

@@ -61,7 +61,7 @@ def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:
         return {"refusals": refusals, "standbys": []}
     if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
         refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")
-    candidates = {each["name"]: each for each in _failover_candidates(info)}
+    candidates = {each["name"]: each for each in info["everywhere"]["candidates"] or ()}
     forbidden = {"fit": False, "reasons": ["its sso_may_become_master is false"]}
     candidates |= {name: forbidden for name in candidates if is_forbidden_as_master(failover.hostvars.get(name, {}))}
     # The inventory may still list a standby as a plain server.
@@ -72,15 +72,3 @@ def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:
         reasons = ". ".join(f"{name}: {'; '.join(each['reasons'])}" for name, each in candidates.items()) or "there is none"
         refusals.append(f"no standby is fit to be the master ({reasons}): see docs/runbooks/no-standby.md")
     return {"refusals": refusals, "standbys": standbys}
-
-
-def _failover_candidates(info: ServerInfo) -> t.Sequence[t.Mapping[str, t.Any]]:
-    """The candidates, as judged by ssod. An earlier version of ssod reports only which servers are standbys. Then a later test shows
-    whether the chosen standby can become the master.
-    """
-    everywhere = info.get("everywhere")
-    if everywhere is not None:
-        return everywhere["candidates"] or ()
-    master = info["environment"]["master"]
-    standbys = [each for each in info.get("servers") or () if each["may_become_master"] and each["name"] != master]
-    return [{"name": each["name"], "fit": True, "reasons": []} for each in standbys]

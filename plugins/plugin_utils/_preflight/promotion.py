@@ -224,8 +224,7 @@ def _unexpected_epoch_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 
 def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     dry_run = promotion.dry_run or {}
-    # An older ssod does not support this test before a restore. The test is repeated after the restore.
-    if dry_run.get("problem", "malformed-request") != "malformed-request":
+    if "problem" in dry_run:
         conditions = dry_run.get("conditions") or [dry_run["msg"]]
         if not promotion.info["database"]["reachable"]:  # _unreachable_database_errors says that
             conditions = [each for each in conditions if not each.startswith("the SSO database cannot be reached")]

@@ -119,7 +119,7 @@ def addition_errors(host: str, groups: Groups, looks: ServerInfos) -> list[str]:
 
 def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str, t.Any]:
     """The states of all servers, and their names by state. `proof` is a later result of server_info, with a self-test."""
-    servers = _polled_server_states(proof or {}) or _polled_server_states(info) or [_reported_server_state(each) for each in info.get("servers") or ()]
+    servers = _polled_server_states(proof or {}) or _polled_server_states(info)
     answering = [each for each in servers if each["answers"]]
     return {
         "servers": servers,
@@ -132,10 +132,3 @@ def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str
 
 def _polled_server_states(info: ServerInfo) -> list[t.Mapping[str, t.Any]]:
     return list((info.get("everywhere") or {}).get("servers") or ())
-
-
-def _reported_server_state(server: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
-    """The state of a server according to an earlier version of ssod, which knows only the server's last report to the database."""
-    state = "attached" if server["attached"] else "detached"
-    problem = "ssod on the new master is too old for this: run site.yml"
-    return {**server, "answers": True, "state": state, "mastership": "-", "proved": None, "problem": problem}

@@ -25,17 +25,6 @@
   run_once: true
   register: __sso_before_rotation
 
-- name: Refuse an unfinished rotation whose secret an older ssod would not replace
-  holdfast.sso.refuse:
-    reasons: >-
-      {{ sso_removed_server }} may have the secret of an unfinished rotation, and ssod on {{ _sso_current_master }} is too old
-      to replace that secret. Run rotate_secret.yml twice, with -e sso_rotate_max_age=0: the first run only finishes that rotation
-  run_once: true
-  when:
-    - _sso_follows_removal | default(false)
-    - __sso_before_rotation.secret.next_key_id is truthy
-    - __sso_before_rotation.rotation.predates_removal is none
-
 - name: Generate the next secret, which every server gets and none uses yet
   holdfast.sso.master_secret:
     state: prepared
@@ -51,7 +40,7 @@
     # A removal asks for a new secret, or has made the secret of the interrupted rotation useless.
     _sso_must_begin_again: >-
       {{ _sso_follows_removal | default(false)
-         or (__sso_before_rotation.rotation.left > 0 and __sso_before_rotation.rotation.predates_removal is true) }}
+         or (__sso_before_rotation.rotation.left > 0 and __sso_before_rotation.rotation.predates_removal) }}
 
 - name: Switch to the next secret
   when: _sso_is_rotating and not ansible_check_mode

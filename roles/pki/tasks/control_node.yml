@@ -51,7 +51,6 @@
     environment: "{{ sso_environment }}"
     control_dir: "{{ _sso_control_dir }}"
     pki_dir: "{{ _sso_pki_dir }}"
-    default_pki_dir: "{{ _sso_default_pki_dir }}"
     authorities: "{{ _sso_ca_trusted }}"
     issuer: "{{ _sso_ca_issuer }}"
     hosts: "{{ ansible_play_hosts_all }}"

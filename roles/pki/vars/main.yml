@@ -3,7 +3,6 @@
 _sso_newline: "\n"
 _sso_control_dir: "{{ sso_control_dir | holdfast.sso.full_path }}"
 _sso_pki_dir: "{{ sso_pki_dir | holdfast.sso.full_path }}"
-_sso_default_pki_dir: "{{ [lookup('ansible.builtin.env', 'HOME'), '.config/holdfast', sso_environment, 'pki'] | join('/') }}"
 # This file contains the present step of the replacement of the CA (playbook rotate_ca.yml). Without a replacement, there is no such file.
 _sso_ca_rollover_file: "{{ _sso_pki_dir }}/rollover"
 _sso_ca_step: "{{ lookup('ansible.builtin.file', _sso_ca_rollover_file) | trim if _sso_ca_rollover_file is file else '' }}"

@@ -20,17 +20,6 @@ import json
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
-# What each member of a request does, and the first release that knows it. Older servers have no problem of their own for that.
-_NEW_MEMBERS = {"generate": ("generate values", "0.3.0"), "expires": ("keep dates", "0.3.0")}
-
-
-def advise_upgrade(detail: str) -> str | None:
-    """The next step, if this refusal shows that the server is too old for the request."""
-    for member, (purpose, release) in _NEW_MEMBERS.items():
-        if f"{member} is not known here" in detail:
-            return f"this server is too old to {purpose}: upgrade it to {release} or later, with site.yml"
-    return None
-
 
 class HoldfastError(Exception):
     pass
@@ -227,7 +216,7 @@ def problem_in(status: int, body: bytes) -> HoldfastError:
             detail,
             problem=problem,
             status=status,
-            next_step=advise_upgrade(detail) or document.get("next"),
+            next_step=document.get("next"),
             conditions=document.get("conditions", ()),
             tracking_id=document.get("tracking_id", ""),
         )

@@ -79,7 +79,7 @@ def _format_time(time: str | date | timedelta) -> str:
 def config_body(
     properties: Mapping[str, str] | None, generate: Generate, expires: Expires | None, if_version: int | None, *, merge: bool
 ) -> dict[str, object]:
-    """Leave out what is not asked for, because older servers refuse members that they do not know."""
+    """The body of a write. It has only the members that the caller asks for."""
     names = [generate] if isinstance(generate, str) else generate
     rules = {name: dict(generate[name]) if isinstance(generate, Mapping) else {} for name in names}
     members = {

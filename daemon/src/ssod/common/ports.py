@@ -17,7 +17,7 @@ from ssod.db.database import Database
 from ssod.db.records import ServerRecord
 from ssod.db.signing.signer import RowSigner
 from ssod.errors import DatabaseUnavailable
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
 from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
@@ -107,12 +107,12 @@ class MasterNoticeResult(NamedTuple):
 
 class KeyringResponse(NamedTuple):
     """The master's answer to a request for the keyring. `keyring` is None if this server already has the current one, or if there
-    is no master secret yet. `ledger_digest` is None if the master runs an earlier version, which has no ledger.
+    is no master secret yet.
     """
 
     epoch: int
     keyring: Keyring | None
-    ledger_digest: str | None = None
+    ledger_digest: str
 
 
 class LedgerRequest(NamedTuple):
@@ -184,8 +184,6 @@ class Peers(Protocol):
 
     async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys: ...
 
-    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows: ...
-
     async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates: ...
 
     async def read_copied_authors(
@@ -221,10 +219,6 @@ class PeerFailed(Exception):
 
 class PeerNotMaster(PeerFailed):
     """The other server answers that it is not the master."""
-
-
-class PeerTooOld(PeerFailed):
-    """The other server runs an earlier version that does not have this request."""
 
 
 class PeerRefusedAsRevoked(PeerFailed):

@@ -143,7 +143,7 @@ class PostgresChangeListener:
                 if notify.relname.decode() == TRANSACTION_NOTIFY_CHANNEL:
                     self._transaction = sent.partition("\n")[0]
                     continue
-                # Version 0.1.0 sends no origin, so its changes may be those of this environment.
+                # A notification without an origin may be about this environment.
                 if self._origin in (None, encode_change_origin(self._schema, sent)):
                     payloads.append(sent)
                     transactions.append(self._transaction)

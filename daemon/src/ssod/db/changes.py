@@ -17,7 +17,7 @@ from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY
 from ssod.schemas.applications import ChangeKind
 
 CHANGE_NOTIFY_CHANNEL = "ssod"
-# All environments in a database share its channels. Version 0.1.0 must still understand CHANGE_NOTIFY_CHANNEL, so the schema cannot
+# All environments in a database share its channels. Release 0.5.0 must still understand CHANGE_NOTIFY_CHANNEL, so the schema cannot
 # be in its name or its payload. Instead, a notification on this channel names the schema of the notification that follows it.
 # PostgreSQL delivers the notifications of a transaction together and in order.
 ORIGIN_NOTIFY_CHANNEL = "ssod_origin"

@@ -149,7 +149,7 @@ class Database:
     @contextmanager
     def write_transaction(self) -> Iterator[SigningConnection]:
         """A transaction that has locked the environment, and in which PostgreSQL uses indexes. It takes one request to begin. The
-        lock excludes rotations, changes of applications, and all other writers of entries, also those of earlier releases.
+        lock excludes rotations, changes of applications, and all other writers of entries.
         """
         if isinstance(pool := self.engine.pool, ConnectionPool):
             pool.note_write()

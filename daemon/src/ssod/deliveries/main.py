@@ -26,7 +26,7 @@ from ssod.remote import ClientConfig, RemoteClient
 from ssod.system.memory import protect_memory
 from ssod.system.sd_notify import SystemdNotifier
 
-# By default, a process ignores this signal. So it does not end a service that is starting, or one of release 0.3.0.
+# By default, a process ignores this signal. So it does not end a service that is starting.
 RETRY_SIGNAL = signal.SIGURG
 
 

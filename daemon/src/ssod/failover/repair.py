@@ -142,7 +142,7 @@ class RepairService(ServiceBase):
         is_restoring = choice == "restore" and not dry_run
         if is_restoring and has_losses:
             await self._write_back_losses(permit)
-        highest_rank: int | None = 0
+        highest_rank = 0
         newer, rows, is_accepting = NewerRows(), [], False
         has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
         if has_rights and node.settings.may_become_master:
@@ -156,9 +156,7 @@ class RepairService(ServiceBase):
                 newer, outdated=[*newer.outdated, *(each for each in map(describe_row, unlisted) if each not in newer.rows)]
             )
             rows = await self._repair_rights(permit, dry_run=dry_run)
-            if choice in {"keep", "discard"}:
-                highest_rank = highest_rank or 0
-            if highest_rank is not None and (choice is not None or self._may_go_back(newer, has_older_rows=bool(refused))):
+            if choice is not None or self._may_go_back(newer, has_older_rows=bool(refused)):
                 is_accepting = bool(refused or newer.outdated)
                 if not dry_run:
                     await self._settle(permit, highest_rank, choice, newer)

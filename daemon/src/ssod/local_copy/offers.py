@@ -12,7 +12,7 @@ from ssod.local_copy.evidence import HISTORY_TABLES
 from ssod.local_copy.file import Note
 from ssod.local_copy.rows import COMPARED_TABLES, RESTORED_TABLES, encode_row
 from ssod.local_copy.updates import load_batch, with_recent
-from ssod.schemas.local_copy import CopiedAuthor, CopiedAuthors, CopiedKey, CopiedKeys, CopiedRows, CopiedState, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthor, CopiedAuthors, CopiedKey, CopiedKeys, CopiedState, CopiedStates
 
 KEYS_PER_PAGE = 2000
 
@@ -65,9 +65,6 @@ class CopyOffers:
             for _unused in range(2 if key in twice else any(times[key]))
         ]
         return CopiedKeys(keys=keys, last=list(page[-1]) if len(page) == KEYS_PER_PAGE else None)
-
-    async def read_rows(self, name: str, keys: Sequence[Sequence[str]]) -> CopiedRows:
-        return CopiedRows(rows=[each[-1].row if each else None for each in (await self.read_states(name, keys)).states])
 
     async def read_states(self, name: str, keys: Sequence[Sequence[str]]) -> CopiedStates:
         states = [list(map(_encode_state, each)) for each in await self._load(name, keys)]

@@ -14,7 +14,7 @@ from ssod.local_copy.offers import CopyOffers
 from ssod.local_copy.row_confirmer import RowConfirmer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
 from ssod.schemas.peers import Keyring, PeerLedger  # pylint: disable=unused-import  # named in a cast
 from ssod.schemas.pending import KeptInCopy
 
@@ -60,19 +60,6 @@ class LocalCopyRoutes(ServiceBase, RouteGroup):
         await self._require_standby(request)
         body = request.decode_body(CopiedKeysBody)
         return await self._offers.list_keys(body.table, body.after)
-
-    @route(
-        "POST",
-        "/v1/peer/copy/rows",
-        "Read encrypted rows of this server's local copy",
-        ENROLLED_SERVERS_ONLY,
-        body=CopiedRowsBody,
-        problems=(InvalidValue,),
-    )
-    async def read_copied_rows(self, request: Request) -> CopiedRows:
-        await self._require_standby(request)
-        body = request.decode_body(CopiedRowsBody)
-        return await self._offers.read_rows(body.table, body.keys)
 
     @route(
         "POST",

@@ -6,15 +6,13 @@ import asyncio
 import itertools
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 
 from ssod.access.authorizer import Permit
-from ssod.common.ports import PeerFailed, PeerTooOld
+from ssod.common.ports import PeerFailed
 from ssod.core.history import Author, Origin
-from ssod.core.newest import Record, RowState, SignedRow
+from ssod.core.newest import Record, RowState
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
-from ssod.db.records import ServerRecord
 from ssod.db.signing import tables
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
@@ -23,7 +21,7 @@ from ssod.local_copy.offers import CopyOffers
 from ssod.local_copy.rows import COMPARED_TABLES, decode_row
 from ssod.local_copy.write_back_repository import Outcome, WriteBackRepository
 from ssod.node.context import ServiceBase, ServiceContext
-from ssod.schemas.local_copy import CopiedAuthor, CopiedKey, CopiedKeys, CopiedState, NewerRows
+from ssod.schemas.local_copy import CopiedKey, CopiedKeys, CopiedState, NewerRows
 
 # The time limit for one answer (seconds).
 COPY_REQUEST_TIMEOUT = 5.0
@@ -67,11 +65,11 @@ class WriteBackService(ServiceBase):
         self._repository = repository
         self._comparing = asyncio.Lock()
 
-    async def run(self, permit: Permit, *, dry_run: bool) -> tuple[NewerRows, int | None]:
+    async def run(self, permit: Permit, *, dry_run: bool) -> tuple[NewerRows, int]:
         """With `dry_run`, only list what would be written. Otherwise, this server must be able to encrypt. Also returns the
-        highest rank of a lost row, or None if nothing may be settled yet.
+        highest rank of a lost row.
         """
-        total, silent, must_wait = Outcome(), list[str](), False
+        total, silent = Outcome(), list[str]()
         began_at = await self._executor(self._repository.read_last_change)
         for table in COMPARED_TABLES:
             claims: _Claims = defaultdict(dict)
@@ -79,14 +77,11 @@ class WriteBackService(ServiceBase):
             for start in range(0, len(servers), MAX_SERVERS_AT_ONCE):
                 some = servers[start : start + MAX_SERVERS_AT_ONCE]
                 answered = await asyncio.gather(*(self._collect(name, table, claims, total.outdated) for name in some))
-                if table is not tables.MAPPINGS:  # nobody writes them back, and release 0.4.0 does not list them
+                if table is not tables.MAPPINGS:  # nobody writes them back
                     silent += [name for name, has_answered in zip(some, answered, strict=True) if not has_answered]
             for batch in _batches(table, list(claims) if table is not tables.MAPPINGS else []):
                 offered = await self._fetch_states(table, {row: claims[row] for row in batch}, silent)
                 outcome = await self._executor(self._repository.write, table, offered, None, total.returning)
-                if outcome.moves_data and (earlier := await self._find_earlier_releases(silent)):
-                    problem = f"{', '.join(earlier)} would erase its newer values: upgrade to this release, and repeat this"
-                    outcome, must_wait = Outcome(skipped=dict.fromkeys(batch, problem)), True
                 if outcome.written and not dry_run:
                     self._audit(permit, "restore row", outcome.written)
                     audited = {row: offered[row] for row in outcome.written}
@@ -98,22 +93,7 @@ class WriteBackService(ServiceBase):
             self._audit(permit, "destroy version again", list(destroyed))
             destroyed = await self._executor(self._repository.destroy_again, self._author(permit), list(destroyed))
         written = await self._executor(self._repository.list_written, total.last_lost_at, began_at) if total.last_lost_at else []
-        return total.describe(destroyed, silent, written), None if must_wait else total.highest_rank
-
-    async def _find_earlier_releases(self, silent: Sequence[str]) -> list[str]:
-        """A copy of release 0.3.0 takes a change of a row, or of its application's identity, as the end of its own newer row."""
-
-        async def is_earlier(server: ServerRecord) -> bool:
-            with suppress(PeerFailed):
-                await self._list_keys(server.name, tables.APPLICATIONS, None)  # release 0.2.0 has no copy
-                try:
-                    await self._peers.read_copied_states(server, tables.CONFIGS.name, [], COPY_REQUEST_TIMEOUT)
-                except PeerTooOld:
-                    return True
-            return False
-
-        others = [each for name, each in self._node.view.enrolled.items() if name not in {self._node.state.server, *silent}]
-        return [each.name for each, found in zip(others, await asyncio.gather(*map(is_earlier, others)), strict=True) if found]
+        return total.describe(destroyed, silent, written), total.highest_rank
 
     def _audit(self, permit: Permit, action: str, rows: Sequence[RowId]) -> None:
         key_id = self._node.keyring_for_encryption().current.id.hex()
@@ -133,8 +113,8 @@ class WriteBackService(ServiceBase):
         while True:
             try:
                 page = await self._list_keys(server, table, after)
-            except _FAILURES as error:
-                return isinstance(error, PeerTooOld)  # an earlier version has no copy
+            except _FAILURES:
+                return False
             listed = {RowId(table.name, tuple(each.key)): each for each in page.keys if len(each.key) == len(table.key_columns)}
             async with self._comparing:
                 stamps, stored = await self._executor(self._repository.read_stamps, table, listed) if listed else ({}, ())
@@ -168,42 +148,13 @@ class WriteBackService(ServiceBase):
         return states
 
     async def _fetch_first(self, server: str, table: SignedTable, keys: dict[RowId, CopiedKey]) -> dict[RowId, list[RowState]]:
-        wanted, authors = [list(row.key) for row in keys], list[CopiedAuthor]()
+        wanted = [list(row.key) for row in keys]
         if server == self._node.state.server:
             answer = await self._offers.read_states(table.name, wanted)
             authors = (await self._offers.read_authors(table.name, wanted)).authors
         else:
             request = self._node.view.enrolled[server], table.name, wanted, COPY_REQUEST_TIMEOUT
-            try:
-                answer = await self._peers.read_copied_states(*request)
-            except PeerTooOld:
-                return await self._fetch_from_earlier_release(server, table, keys)
-            with suppress(PeerTooOld):  # release 0.4.0 keeps none
-                authors = (await self._peers.read_copied_authors(*request)).authors
+            answer = await self._peers.read_copied_states(*request)
+            authors = (await self._peers.read_copied_authors(*request)).authors
         by_time = {each.at: Author(each.caller, each.server, Origin(each.first_version, each.made_at)) for each in authors}
         return {row: [_decode_state(table, one, by_time) for one in each] for row, each in zip(keys, answer.states, strict=False)}
-
-    async def _read_rows(self, server: str, table: SignedTable, keys: list[list[str]]) -> list[bytes | None]:
-        return (await self._peers.read_copied_rows(self._node.view.enrolled[server], table.name, keys, COPY_REQUEST_TIMEOUT)).rows
-
-    async def _fetch_from_earlier_release(
-        self, server: str, table: SignedTable, keys: dict[RowId, CopiedKey]
-    ) -> dict[RowId, list[RowState]]:
-        """Release 0.3.0 has one state of a row, and its entries belong to the application in the same copy."""
-        rows = await self._read_rows(server, table, [list(row.key) for row in keys])
-        result = {}
-        for (row, key), encoded in zip(keys.items(), rows, strict=False):
-            stamp = max(key.signed_at, key.deleted_at)
-            found = decode_row(table, encoded) if encoded is not None and stamp == key.signed_at else None
-            version = found and found.columns.get("version")
-            identity = await self._fetch_identity(server, table, row, found)
-            is_known = found is not None or stamp == key.deleted_at
-            result[row] = [RowState(stamp, stamp, identity, Record(version or 0), found)] * is_known
-        return result
-
-    async def _fetch_identity(self, server: str, table: SignedTable, row: RowId, found: SignedRow | None) -> int | None:
-        if table is tables.ROLE_MEMBERS or (table is tables.UNIT_GRANTS and found is None):
-            return None
-        name = found.columns["application"] if table is tables.UNIT_GRANTS and found is not None else row.key[0]
-        (encoded,) = await self._read_rows(server, tables.APPLICATIONS, [[name]])
-        return None if encoded is None else decode_row(tables.APPLICATIONS, encoded).columns["created_at"] or 0

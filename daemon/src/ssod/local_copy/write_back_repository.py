@@ -44,8 +44,8 @@ def describe_row(row: RowId) -> str:
 @dataclass
 class Outcome:
     """`newer` rows become current, each with a remark. `older` ones only enter the history. `returning` are the applications as
-    they are afterwards, by name. With `moves_data`, stored configurations enter the history. `outdated` has the time of each
-    row's last known change. The other fields are like those of NewerRows.
+    they are afterwards, by name. `outdated` has the time of each row's last known change.
+    The other fields are like those of NewerRows.
     """
 
     newer: dict[RowId, str] = field(default_factory=dict)
@@ -56,7 +56,6 @@ class Outcome:
     outdated: dict[RowId, int] = field(default_factory=dict)
     highest_rank: int = 0
     last_stamp: int = 0
-    moves_data: bool = False
 
     @property
     def written(self) -> list[RowId]:
@@ -226,7 +225,6 @@ def _plan_definition(connection: SigningConnection, row: RowId, known: Known, ou
         del outcome.newer[row]
         return None
     outcome.newer[row], outcome.returning[row.key[0]] = change.remark, change.after
-    outcome.moves_data = bool(change.deleting)
     return change
 
 

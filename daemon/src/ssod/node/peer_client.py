@@ -18,16 +18,15 @@ from ssod.common.ports import (
     PeerFailed,
     PeerNotMaster,
     PeerRefusedAsRevoked,
-    PeerTooOld,
 )
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
-from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
+from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NotEnrolled, NotMaster
 from ssod.node.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedRows, CopiedStates
+from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
@@ -45,7 +44,6 @@ MAX_CONCURRENT_PEER_REQUESTS = 100
 _EXCEPTION_BY_PROBLEM = {
     CertificateRevoked.problem: PeerRefusedAsRevoked,
     NotMaster.problem: PeerNotMaster,
-    NoSuchPath.problem: PeerTooOld,
 }
 
 
@@ -170,7 +168,7 @@ class PeerClient:
             keyring = Keyring.from_document(response.content) if response.status == 200 else None
         except (KeyError, ValueError, InvalidKeyring) as error:
             raise PeerFailed(f"{master.name} sent an invalid keyring: {error}") from None
-        return KeyringResponse(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
+        return KeyringResponse(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1"))
 
     async def _post(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
         """If a reload of this server interrupts the request, send it again. All requests between servers may be repeated."""
@@ -215,9 +213,6 @@ class PeerClient:
 
     async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
         return await self._ask(server, "/v1/peer/copy/keys", timeout, {"table": table, "after": after}, CopiedKeys)
-
-    async def read_copied_rows(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedRows:
-        return await self._ask(server, "/v1/peer/copy/rows", timeout, {"table": table, "keys": keys}, CopiedRows)
 
     async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
         return await self._ask(server, "/v1/peer/copy/states", timeout, {"table": table, "keys": keys}, CopiedStates)

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from ssod.common.ports import PeerFailed, PeerTooOld
+from ssod.common.ports import PeerFailed
 from ssod.core.pending import find_second_host
 from ssod.local_copy.row_confirmer import KEEP_TIMEOUT, RowConfirmer
 from ssod.node.context import ServiceBase, ServiceContext
@@ -81,7 +81,5 @@ class CopyCheck(ServiceBase):
             return name, f"{name} was removed"
         try:
             return name, await self._peers.keep_in_copy(server, key, written.version, written.by_server, KEEP_TIMEOUT + 2)
-        except PeerTooOld:
-            return name, f"{name} is too old to keep a local copy"
         except PeerFailed as error:
             return name, str(error)

@@ -19,7 +19,7 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from ssod.common.ports import Call, MasterNoticeResult, PeerFailed, PeerTooOld
+from ssod.common.ports import Call, MasterNoticeResult, PeerFailed
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
@@ -283,8 +283,8 @@ class RotationService(ServiceBase):
             return (
                 await self._peers.read_copied_states(server, "config", [], PEER_KEY_QUERY_TIMEOUT_SECONDS)
             ).has_rows_to_re_encrypt
-        except PeerFailed as error:
-            return not isinstance(error, PeerTooOld)
+        except PeerFailed:
+            return True
 
     async def re_encrypt(self, call: Call, after: ValuePlace | OldVersionKey | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt one batch of values or old versions. Raises NotMaster, StaleEpoch, VersionConflict."""

@@ -79,8 +79,3 @@ class CopiedAuthor(ApiAnswer, frozen=True, kw_only=True):
 
 class CopiedAuthors(ApiAnswer, frozen=True, kw_only=True):
     authors: list[CopiedAuthor]
-
-
-# For release 0.3.0: the newest state of each row.
-class CopiedRows(ApiAnswer, frozen=True, kw_only=True):
-    rows: list[Bytes | None]

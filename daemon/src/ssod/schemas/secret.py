@@ -94,14 +94,13 @@ class NextKey(ApiAnswer, frozen=True, kw_only=True):
 # The progress of a rotation. `values` has the number of values that are encrypted with each master secret, by key id.
 # `old_versions` has the same for the readable old versions in the history. `left` counts both.
 # `predates_removal`: a removed server may have the next secret, or the current one if there is no next one.
-# Older servers do not say.
 class Rotation(ApiAnswer, frozen=True, kw_only=True):
     current_key_id: KeyId | None = None
     next: NextKey | None = None
     values: dict[KeyId, int]
     old_versions: dict[KeyId, int] = {}
     left: int
-    predates_removal: bool | None = None
+    predates_removal: bool = False
 
 
 class Prepared(ApiAnswer, frozen=True, kw_only=True):

@@ -20,8 +20,7 @@ from ssod.seal.keys import FILE, SEALING_KEY_CREDENTIAL, SealingKey, SealingKeyU
 SEALED_COPY_MAGIC_V1: Final = b"holdfast sealed keyring 1\n"
 SEALED_COPY_MAGIC_V2: Final = b"holdfast sealed keyring 2\n"
 SEALED_CACHE_MAGIC: Final = b"holdfast sealed cache 1\n"
-# Version 1 of the format supports only these sealing keys. If the file is encrypted with one of them, write version 1, so that an
-# earlier release can still read it.
+# Version 1 of the format is only read. It does not name its sealing key, which is one of these.
 _V1_SEALING_KEY_NAMES: Final = (SEALING_KEY_CREDENTIAL, FILE)
 _MAX_SEALING_KEY_NAME_LENGTH: Final = 64
 
@@ -158,7 +157,5 @@ def is_sealed_cache_file(path: Path) -> bool:
 
 
 def _encrypt_sealed_copy(key: SealingKey, keyring: Keyring, vouched: KeyringConfirmation | None) -> bytes:
-    if vouched is None and key.name in _V1_SEALING_KEY_NAMES:
-        return SEALED_COPY_MAGIC_V1 + key.seal(keyring.to_document(), SEALED_COPY_MAGIC_V1)
     header = (SEALED_COPY_MAGIC_V2 if vouched is None else SEALED_CACHE_MAGIC) + key.name.encode("ascii") + b"\n"
     return header + key.seal(msgspec.json.encode(_SealedKeyringDocument(msgspec.Raw(keyring.to_document()), vouched)), header)

@@ -8,7 +8,7 @@ import msgspec
 
 from ssod.core.server_keys import ssod_certificate_problem
 from ssod.core.snapshots import SnapshotName
-from ssod.errors import MSGSPEC_DECODE_ERRORS, NoSuchPath, SnapshotFailed
+from ssod.errors import MSGSPEC_DECODE_ERRORS, SnapshotFailed
 from ssod.schemas.base import Problem
 from ssod.schemas.snapshots import SnapshotFiles, SnapshotPartStored, SnapshotRemoval
 from ssod.snapshots.jobs import Standby
@@ -53,7 +53,7 @@ class StandbyClient(http.client.HTTPConnection):
             raise SnapshotFailed("it has not read its copy back")
 
     def read_removal_error(self) -> str | None:
-        """Why it has not removed old snapshots. An older version cannot say that, and the copy is saved anyway."""
+        """Why it has not removed old snapshots. None if it does not answer, because the copy is saved anyway."""
         try:
             return self._call("GET", "/v1/peer/snapshots/removal", None, SnapshotRemoval).error
         except SnapshotFailed:
@@ -73,6 +73,4 @@ class StandbyClient(http.client.HTTPConnection):
             raise SnapshotFailed(f"it cannot be reached: {describe_error(error)}", next_step="see `ssoctl status`") from None
         except (http.client.HTTPException, *MSGSPEC_DECODE_ERRORS):
             raise SnapshotFailed("it has given no usable answer") from None
-        if problem.type.endswith(NoSuchPath.problem):
-            raise SnapshotFailed("it runs a version without snapshots", next_step="upgrade it with site.yml")
         raise SnapshotFailed(problem.detail, next_step=problem.next)

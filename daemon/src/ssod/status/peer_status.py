@@ -6,8 +6,7 @@ import msgspec
 
 from ssod import __version__
 from ssod.applications.encryption import EncryptionService
-from ssod.common.ports import Call, PeerFailed, PeerTooOld
-from ssod.core.ha.state import Attachment
+from ssod.common.ports import Call, PeerFailed
 from ssod.db.records import ServerRecord
 from ssod.errors import SsodError
 from ssod.node.context import ServiceBase, ServiceContext
@@ -59,11 +58,5 @@ class PeerStatusCollector(ServiceBase):
         try:
             status = await self._peers.get_status(server, PEER_STATUS_TIMEOUT_SECONDS, selftest=selftest)
             return Looked(server.name, True, **msgspec.structs.asdict(status))
-        except PeerTooOld:
-            state = self._node.state
-            notice = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_STATUS_TIMEOUT_SECONDS)
-            attached = Attachment.ATTACHED if notice.attached else Attachment.DETACHED
-            reason = notice.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
-            return Looked(server.name, notice.reachable, attached, epoch=notice.epoch, key_id=notice.key_id, problem=reason)
         except PeerFailed as error:
             return Looked(server.name, False, problem=str(error))

@@ -350,22 +350,6 @@ def test_account_with_a_single_backslash_is_refused_before_it_is_sent(config_sso
     assert r"write \\ for a backslash" in result.err
 
 
-@pytest.mark.parametrize(
-    ("detail", "next_step"),
-    [
-        ("expires is not known here", "this server is too old to keep dates: upgrade it to 0.3.0 or later"),
-        ("generate is not known here", "this server is too old to generate values: upgrade it to 0.3.0 or later"),
-        ("pin is not known here", "next after invalid-value"),
-    ],
-)
-def test_put_advises_an_upgrade_only_if_the_server_is_too_old(
-    config_ssod: FakeSsod, ssoctl: Ssoctl, detail: str, next_step: str
-) -> None:
-    config_ssod.answers[f"PUT {PATH}"] = problem(422, "invalid-value", detail=detail)
-    result = ssoctl("config", "put", "billing", "db", "--generate", "password", "--expires", "90d")
-    assert f"next: {next_step}" in result.err
-
-
 def test_generate_sends_a_rule_and_says_which_fields_keep_their_value(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     config_ssod.answers[f"PUT {PATH}"] = {"version": 4, "changes": {"added": ["pin"], "changed": [], "removed": []}}
     written = {"time": "2026-11-23T12:00:00Z", "application": "billing", "kind": "config", "name": "db", "server": "m1"}

@@ -159,7 +159,7 @@ def test_status_and_health_report_the_check(fake: FakeSsod, ssoctl: Ssoctl, righ
     assert ssoctl("check-health").out.startswith(health)
 
 
-@pytest.mark.parametrize(("answer", "warns"), [({"signed": True}, False), ({}, False), ({"signed": None}, True)])
+@pytest.mark.parametrize(("answer", "warns"), [({"signed": True}, False), ({"signed": None}, True)])
 def test_enrol_warns_if_the_server_could_not_sign(fake: FakeSsod, ssoctl: Ssoctl, answer: Row, warns: bool) -> None:
     fake.answers["PUT /v1/servers/s2"] = server_document("s2") | answer
     result = ssoctl("servers", "enrol", "s2", "s2.example:7443")

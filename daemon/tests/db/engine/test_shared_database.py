@@ -179,29 +179,28 @@ def test_migrations_of_another_program_are_left_alone(shared: SharedDatabase) ->
         assert session.execute("SELECT * FROM public.alembic_version").fetchall() == []
 
 
-def test_migration_blocks_its_own_environment_and_released_versions_only(shared: SharedDatabase) -> None:
-    with open_database(shared.url("staging")) as staging, staging.transaction() as migrating, shared.session() as released:
+def test_migration_blocks_only_its_own_environment(shared: SharedDatabase) -> None:
+    with open_database(shared.url("staging")) as staging, staging.transaction() as migrating:
         upgrade_in_transaction(migrating)
         assert migrate(shared.url("production"))
-        assert released.execute("SELECT pg_try_advisory_xact_lock(%s)", [0x686F6C64]).fetchone() == (False,)
         with open_database(shared.url("staging")) as again, again.engine.connect() as second:
             second.execute(text("SET lock_timeout = 1"))
             with pytest.raises(DBAPIError, match=r"(?s)lock timeout.*pg_advisory"):
                 upgrade_in_transaction(second)
 
 
-def test_server_hears_its_own_environment_and_released_versions_only(shared: SharedDatabase) -> None:
+def test_server_hears_only_its_own_environment_and_changes_without_an_origin(shared: SharedDatabase) -> None:
     theirs, ours, last = Change("config", "app", "theirs"), Change("config", "app", "ours"), Change("sso")
     with (
         open_database(shared.url("production")) as production,
         open_database(shared.url("staging")) as staging,
         closing(PostgresChangeListener(production)) as line,
-        shared.session() as released,
+        shared.session() as by_hand,
     ):
         with staging.transaction() as connection:
             announce_changes(connection, theirs, ours)
             announce_changes(connection, theirs, Change("environment"))
-        released.execute("""NOTIFY ssod, '["role","","old"]'""")
+        by_hand.execute("""NOTIFY ssod, '["role","","old"]'""")
         with production.transaction() as connection:
             announce_changes(connection, ours, last)
         heard: list[Change] = []

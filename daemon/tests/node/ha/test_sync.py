@@ -56,7 +56,7 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
         assert s1.node.state.epoch == 2
         await m1.ha.fetcher.refresh()
         held, sealed = s1.node.keyring, m1.sealed_keyring()
-        world.network.answer = KeyringResponse(1, old)
+        world.network.answer = KeyringResponse(1, old, m1.node.ledger.digest)
         for host in (s1, m1):
             await host.ha.fetcher.refresh()
             assert not host.node.is_attached
@@ -77,7 +77,7 @@ def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str,
         m1, s1 = await world.servers("m1", "s1")
         held, environment = s1.node.keyring, m1.environment.read()
         stranger = make_keyring(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
-        world.network.answer = KeyringResponse(1, stranger)
+        world.network.answer = KeyringResponse(1, stranger, m1.node.ledger.digest)
         s1.database.lost = database == "lost"
         await s1.ha.fetcher.refresh()
         assert not s1.node.is_attached
@@ -92,7 +92,7 @@ def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -
         m1, s1 = await world.servers("m1", "s1")
         assert m1.node.keyring is not None
         newer = m1.node.keyring.with_secret(secret(9))
-        world.network.answer = KeyringResponse(1, newer)
+        world.network.answer = KeyringResponse(1, newer, m1.node.ledger.digest)
         s1.database.lost = True
         await s1.ha.fetcher.refresh()
         assert s1.node.is_attached

@@ -5,7 +5,7 @@
   vars:
     _sso_restore_to: "{{ _sso_candidate }}"
 
-# The first test could not check the keyring, because there was none. An older ssod could not check anything without a keyring.
+# The first test could not check the keyring, because there was none.
 - name: Test the activation again, with the master secret in place
   holdfast.sso.master_server:
     state: active

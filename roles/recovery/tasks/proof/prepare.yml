@@ -8,7 +8,6 @@
       sso-prove: "{{ lookup('ansible.builtin.file', 'sso-prove', rstrip=false) }}"
       sso-dump-kind: "{{ lookup('ansible.builtin.file', 'sso-dump-kind', rstrip=false) }}"
       ledger.json: "{{ _sso_ledgers }}"
-    ssoctl_command: "{{ 'database restore' if _sso_ledgers else omit }}"
   register: __sso_scratch
   changed_when: false
 

@@ -55,7 +55,7 @@
       {{ '_preflight.environment.environment_errors' | holdfast.sso._decide(
            groups=groups,
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
-           sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host,
+           sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host, others=_sso_others,
            silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),
            may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database, lost=_sso_lost_members | default([]),
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),

@@ -46,7 +46,7 @@
   run_once: true
   when: not hostvars[_sso_restarting]._sso_installation.is_current
 
-# A restart can take longer than a standby waits before it takes over. Earlier versions of ssod have neither takeovers nor pauses.
+# A restart can take longer than a standby waits before it takes over.
 - name: Pause takeovers while the master restarts
   ansible.builtin.command:
     argv: [/usr/sbin/runuser, -u, "{{ _sso_pausing_operator }}", --, "{{ _sso_ssoctl }}", master, pause, --for, 5m, "{{ _sso_pausing_for }}"]

@@ -53,7 +53,7 @@ def test_404_for_an_object_means_absent(api: _ssod.SsodClient, ssod: FakeSsod, p
 def test_other_errors_do_not_mean_absent(api: _ssod.SsodClient, ssod: FakeSsod, status: int, name: str) -> None:
     """An unknown path, a refused caller or any other problem is an error. It never means "absent"."""
     problem = Problem(status, name)
-    ssod.overrides["GET /v1/applications/a"] = Undescribed(problem, "an older ssod") if name == "no-such-path" else problem
+    ssod.overrides["GET /v1/applications/a"] = Undescribed(problem, "a path that ssod lacks") if name == "no-such-path" else problem
     with pytest.raises(_ssod.SsodRefusal) as raised:
         api.find("applications", "a")
     assert raised.value.problem == name

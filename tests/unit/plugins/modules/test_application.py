@@ -84,7 +84,6 @@ def test_history_limit_of_zero_is_set_and_the_other_limit_stays(rig: Rig) -> Non
 @pytest.mark.usefixtures("payroll")
 @pytest.mark.parametrize("options", [{}, {"history": {}}])
 def test_history_is_not_sent_unless_a_limit_is_given(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
-    """An older ssod refuses a request with `history`."""
     assert rig.run("application", name="payroll", description="Salaries", **options).changed
     assert {"history" in body for method, _target, body in ssod.calls if method == "PUT"} == {False}
 

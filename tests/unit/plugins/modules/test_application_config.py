@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
@@ -255,8 +255,8 @@ def test_task_warns_of_a_removed_masked_field_and_an_overwritten_rollback(rig: R
 
 
 @pytest.mark.usefixtures("gateway")
-def test_server_without_a_history_gets_its_write(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Undescribed(Problem(404, "no-such-path"), "ssod 0.1.0")
+def test_write_succeeds_if_the_history_cannot_be_read_afterwards(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Problem(503, "database-unavailable")
     assert rig.run("application_config", **GATEWAY, properties={"host": "h"}).changed
 
 

@@ -51,10 +51,8 @@ def test_a_standby_role_without_a_valid_signature_is_not_kept_by_default(rig: Ri
     assert ssod.write_requests() == []
 
 
-@pytest.mark.parametrize("signed", [{}, {"signed": None}], ids=["older ssod", "no keyring"])
-def test_nothing_changes_if_ssod_cannot_check_the_signature(rig: Rig, ssod: FakeSsod, signed: dict) -> None:
-    server = {name: value for name, value in ssod.state["servers"]["s1"].items() if name != "signed"}
-    ssod.overrides["GET /v1/servers"] = Undescribed({"servers": [server | signed]}, "release 0.1.0")
+def test_nothing_changes_if_ssod_cannot_check_the_signature(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.state["servers"]["s1"]["signed"] = None
     assert not rig.run("server", name="s1", address="s1.example.com:7443").changed
 
 

@@ -59,13 +59,13 @@ def test_a_short_value_is_hidden_too() -> None:
     assert _password.hide_values("pin 4711 is wrong", ["4711"]) == "pin ******** is wrong"
 
 
-def test_only_a_new_server_that_can_write_is_chosen() -> None:
-    def info(name: str, *, can_encrypt: bool = True, is_new: bool = True) -> dict[str, t.Any]:
-        server = {"version": "0.2.0", "can_encrypt": can_encrypt, "sentence": "detached"}
-        return {"_sso_password_host": name, "server": server, "database": {"reachable": True}, "forgotten_changes": {} if is_new else None}
+def test_only_a_server_that_can_write_is_chosen() -> None:
+    def info(name: str, *, can_encrypt: bool = True) -> dict[str, t.Any]:
+        server = {"can_encrypt": can_encrypt, "sentence": "detached"}
+        return {"_sso_password_host": name, "server": server, "database": {"reachable": True}}
 
-    unfit = [{"_sso_password_host": "m1", "msg": "no\nroute"}, info("m2", can_encrypt=False), info("s1", is_new=False)]
-    assert _password.server_errors(results=unfit) == ["m1: no route", "m2: detached", "s1: ssod 0.2.0 is too old: upgrade it with site.yml"]
+    unfit = [{"_sso_password_host": "m1", "msg": "no\nroute"}, info("m2", can_encrypt=False)]
+    assert _password.server_errors(results=unfit) == ["m1: no route", "m2: detached"]
     assert _password.server_errors(results=[*unfit, info("s2")]) == []
 
 
@@ -134,12 +134,12 @@ def test_only_a_refusal_stops_a_change_before_the_target() -> None:
     results = [
         {"_sso_password_host": "fits", "rc": 0},
         {"_sso_password_host": "off", "unreachable": True, "msg": "no route"},
-        {"_sso_password_host": "old", "rc": 2, "stderr": "No such option: --pending"},
+        {"_sso_password_host": "broken", "rc": 2, "stderr": "client.toml is missing"},
         {"_sso_password_host": "web1", "rc": 1, "stderr": "ssoctl: these deliveries cannot work\n  - /etc/a: it does not fit"},
     ]
     verdict = _password.judge_fit(results=results, entry="a/db")
     assert verdict["errors"][:-1] == ["web1: /etc/a: it does not fit"]
-    assert [each.rpartition(": ")[2] for each in verdict["warnings"]] == ["no route", "it has an earlier release"]
+    assert [each.rpartition(": ")[2] for each in verdict["warnings"]] == ["no route", "client.toml is missing"]
 
 
 @pytest.mark.parametrize(

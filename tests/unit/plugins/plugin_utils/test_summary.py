@@ -36,7 +36,15 @@ CA = Certificate("Root", 365)
 
 
 def place(name: str, kind: str = "server", **fields: t.Any) -> dict[str, t.Any]:
-    return {"name": name, "kind": kind, "snapshot": "a.snapshot", "taken_at": "2030-01-01T10:11:12Z", "overdue": False, "error": None} | fields
+    return {
+        "name": name,
+        "kind": kind,
+        "snapshot": "a.snapshot",
+        "taken_at": "2030-01-01T10:11:12Z",
+        "overdue": False,
+        "error": None,
+        "removal_error": None,
+    } | fields
 
 
 def report(*places: dict[str, t.Any], chain: str = "", notifies: t.Sequence[str] = (), **server: t.Any) -> dict[str, t.Any]:

@@ -28,7 +28,7 @@ SERIES = {
     "SsoNoPromotableStandby": {
         'ssod_may_become_master{environment="%s",server="m1"}': ("1", "1"),
         'ssod_may_become_master{environment="%s",server="m2"}': ("1", "1"),
-        'ssod_sealed_copy_current{environment="%s",server="m2"}': ("1", "0"),
+        'ssod_fit_as_master{environment="%s",server="m2"}': ("1", "0"),
         'ssod_master_active{environment="%s",server="m2"}': ("0", "0"),
     },
     "SsoNotBackedUp": {
@@ -53,7 +53,7 @@ SERIES = {
     "SsoCertificateNotRenewed": {'ssod_certificate_not_renewed{environment="%s",server="s1"}': ("0", "1")},
     "SsoMasterReplaced": {
         'ssod_takeover_timestamp_seconds{environment="%s",server="m1"}': ("-1000", "1000000"),
-        'ssod_master_active{environment="%s",server="m1"}': ("1", "1"),
+        'ssod_took_over{environment="%s",server="m1"}': ("1", "1"),
     },
     "SsoTakeoversPaused": {'ssod_takeover_paused{environment="%s",server="m1"}': ("0", "1")},
     "SsoTakeoversStopped": {'ssod_takeover_stopped{environment="%s",server="m1"}': ("0", "1")},

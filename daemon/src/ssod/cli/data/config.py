@@ -38,7 +38,6 @@ from ssod.cli.data.config_input import (
     FieldFiles,
     FieldInput,
     Length,
-    explaining_old_server,
 )
 from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
@@ -169,14 +168,13 @@ def put(  # noqa: PLR0913  the parameters are the flags
         "expires": dates or None,
         "if_version": if_version,
     }
-    body: dict[str, object] = {key: each for key, each in members.items() if each is not None}  # an older server refuses some
+    body: dict[str, object] = {key: each for key, each in members.items() if each is not None}
     path = _config_api_path(application, name)
-    with explaining_old_server():
-        if file is not None and not dry_run and not yes and is_output_on_terminal():
-            _confirm_field_removals(client, application, name, body)
-        response = client.send_change(
-            "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
-        )
+    if file is not None and not dry_run and not yes and is_output_on_terminal():
+        _confirm_field_removals(client, application, name, body)
+    response = client.send_change(
+        "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
+    )
     if (generated := rules.keys() & response.document.changes.added) and response.document.version > 1:
         warn_of_second_values(client, application, name, generated)
     if as_json:

@@ -1,15 +1,14 @@
 """The flags with which `config put` and `config stage` get the values of single fields, and their dates."""
 
 import os
-from collections.abc import Collection, Iterator
-from contextlib import contextmanager
+from collections.abc import Collection
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from ssod.cli.common.client import SsodClient, api_path
-from ssod.cli.common.errors import ProblemError, UsageError
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN_PATH
 from ssod.cli.common.prompts import is_interactive, prompt_without_echo
 from ssod.cli.data.field_values import read_file_value, read_piped_value
@@ -110,17 +109,6 @@ class FieldInput:
         if (ask := self._ask) is not None:
             values[ask] = prompt_without_echo(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
         return values
-
-
-@contextmanager
-def explaining_old_server() -> Iterator[None]:
-    try:
-        yield
-    except ProblemError as error:
-        from ssod.client.errors import advise_upgrade  # slow to import, and only a refusal needs it
-
-        error.next_step = advise_upgrade(error.message) or error.next_step
-        raise
 
 
 def _parse_field_assignments(option: str, form: str, assignments: list[str]) -> dict[str, str]:

@@ -32,7 +32,7 @@ def repair(
     on the master. If the database has lost a change of master too, this server becomes the master.
     """
     client, path = get_session(context).client, api_path("master", "repair")
-    body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows else {})}  # an older ssod knows no choice
+    body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows else {})}
     step = ChangeStep("the SSO database was repaired", "ssoctl status")
     response = client.post_read_only(path, body, Repaired) if dry_run else client.send_change("POST", path, body, Repaired, step)
     result = response.document

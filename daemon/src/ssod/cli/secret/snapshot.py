@@ -57,9 +57,7 @@ def create(context: typer.Context, as_json: AsJson = False) -> None:
         _print_places(places)
     if response.document.loss is not None:
         warn(describe_loss(response.document.loss))
-    missing_in = response.document.missing_in
-    if missing_in is None:  # an older ssod. Names sort by their time, and a later snapshot may have followed
-        missing_in = [place.name for place in places if (place.snapshot or "") < name]
+    missing_in = response.document.missing_in or ()
     if missing := [place for place in places if place.error or place.name in missing_in]:
         raise TemporaryError(
             f"the snapshot is in {len(places) - len(missing)} of {len(places)} places",

@@ -88,10 +88,7 @@ def _get_role(client: SsodClient, role: str) -> ListedRole:
 def _put_role_members(
     client: SsodClient, role: str, members: list[str], keep_lost: list[str], *, dry_run: bool, as_json: bool
 ) -> None:
-    path, body = (
-        api_path("roles", role),
-        {"members": members, **({"keep_lost": keep_lost} if keep_lost else {})},
-    )  # an older ssod refuses it
+    path, body = api_path("roles", role), {"members": members, **({"keep_lost": keep_lost} if keep_lost else {})}
     response = client.send_change(
         "PUT", path, body, RoleWritten, ChangeStep(f"the members of {role} were changed", LIST_ROLES_COMMAND), dry_run=dry_run
     )

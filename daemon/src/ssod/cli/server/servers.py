@@ -3,7 +3,6 @@
 from pathlib import Path
 from typing import Annotated
 
-import msgspec
 import typer
 
 from ssod.cli.common.client import api_path
@@ -67,7 +66,7 @@ def enrol(
         Server,
         ChangeStep(f"server {name} was enrolled", LIST_SERVERS_COMMAND),
     )
-    if not msgspec.json.decode(response.raw).get("signed", True):  # an older ssod does not send this field
+    if not response.document.signed:
         warn(f"this server has no keyring, so it cannot sign the enrolment of {name}")
         warn(f"if the environment has a master secret already, {HINT_SIGN_ENROLMENT}")
     if as_json:

@@ -10,7 +10,7 @@ from ssod.core.ha.takeover import StandbyReport, TakeoverState, global_takeover_
 
 REASON_STANDBY_SILENT = f"it has said nothing to the SSO database for more than {REPORT_STALE_AFTER_SECONDS:g} s"
 REASON_MANUAL_PROMOTION = 'it does not take over by itself (master.promotion is "manual" there), and can be promoted'
-# Shown for a server that has not reported whether it takes over automatically. Older versions of ssod never report this.
+# Shown for a server that has not reported whether it takes over automatically.
 REASON_PROMOTION_MODE_UNKNOWN = "it has not said that it takes over by itself, and can be promoted"
 
 

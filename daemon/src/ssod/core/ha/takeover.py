@@ -159,7 +159,7 @@ def format_unix_seconds(seconds: float) -> str:
 
 
 def has_master_stopped_cleanly(holder: MasterLeaseHolder) -> bool:
-    """Whether the master stopped in good order. False if it runs an earlier version of ssod, which does not record this."""
+    """Whether the master stopped in good order. False if no ssod has recorded itself as the holder."""
     return holder.confirmed_at is None and holder.id is not None
 
 

@@ -22,11 +22,8 @@ if TYPE_CHECKING:
 
 # The number of a lock in PostgreSQL, so that two servers do not update the schema at the same time. Any number would do.
 _ADVISORY_LOCK = 0x686F6C64
-# Each environment in the database has its own lock. Version 0.1.0 locks the whole database, so also share that lock.
-_LOCK = text(
-    "SELECT pg_advisory_xact_lock_shared(:key), pg_advisory_xact_lock(:key, oid::int) FROM pg_namespace"
-    " WHERE nspname = current_schema()"
-)
+# Each environment in the database has its own lock.
+_LOCK = text("SELECT pg_advisory_xact_lock(:key, oid::int) FROM pg_namespace WHERE nspname = current_schema()")
 
 # An older ssod can use the present schema if its own schema.REVISION is at least this revision. `migrate` stores this revision in
 # the database, so that an older ssod can read it. Later migrations only add to the schema (CONTRIBUTING.md). An ssod with "0001" is

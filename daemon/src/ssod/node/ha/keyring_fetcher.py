@@ -132,9 +132,9 @@ class KeyringFetcher:
         """If the master's ledger differs from this server's, exchange them. Usually, this server only has to read the database.
         Raises PeerFailed, because this server must not attach without knowing what the master knows.
         """
-        if fetched.ledger_digest not in {None, self._node.ledger.digest}:
+        if fetched.ledger_digest != self._node.ledger.digest:
             await self._node_sync.sync()
-        if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._ledger_sync.pull(master):
+        if fetched.ledger_digest != self._node.ledger.digest and await self._ledger_sync.pull(master):
             await self._node_sync.sync()
 
     async def _offer_secrets_to_master(self, master: ServerRecord, keyring: Keyring) -> None:

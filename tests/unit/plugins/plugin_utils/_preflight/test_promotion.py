@@ -82,7 +82,6 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "a weaker sealing by accident": (promote(plain(), "s1", hostvars=WITH_TPM), ["does not say how s1 seals"]),
     "a weaker sealing on purpose": (promote(plain(), "s1", hostvars=WITH_TPM | {"s1": {"sso_sealing_with_key": "auto"}}), []),
     "what ssod has against it": (promote(server_info(), dry_run={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
-    "an ssod that knows no trial": (promote(server_info(), dry_run={"problem": "malformed-request", "msg": "x"}), []),
     "another epoch": (promote(server_info(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),
     "another epoch, of which it is the master": (promote(server_info(master="m2", mastership="active"), expected_epoch=2), []),
     "a member of a cluster": (promote(server_info(), **IN_CLUSTER, cluster=ONLINE), []),
@@ -123,7 +122,6 @@ def failover(info: dict[str, t.Any], topology: str = "standby_promotion", **argu
 
 
 STEPPED_DOWN = server_info(master=None, **candidates())
-OLD_SSOD = server_info(everywhere=None, servers=[{"name": name, "may_become_master": name != "s1"} for name in ("m1", "m2", "m3", "s1")])
 FAILOVERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
     "the first of the inventory": (failover(server_info(**candidates())), [], ["m2", "m3"]),
     "only those that are fit": (failover(server_info(**candidates(m2="its copy is stale"))), [], ["m3"]),
@@ -136,7 +134,6 @@ FAILOVERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
     "nobody in an unknown mode": (failover(server_info(**candidates()), mode="maybe"), ["use ask or promote"], ["m2", "m3"]),
     "nobody after a person stepped it down": (failover(STEPPED_DOWN), ["somebody has stepped it down"], ["m2", "m3"]),
     "somebody after that, if a person is asked": (failover(STEPPED_DOWN, mode="ask"), [], ["m2", "m3"]),
-    "a standby, where ssod is too old to say more": (failover(OLD_SSOD), [], ["m2", "m3"]),
 }
 
 

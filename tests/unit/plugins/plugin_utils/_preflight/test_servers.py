@@ -185,13 +185,6 @@ def test_self_test_replaces_earlier_server_states() -> None:
     assert (states["answering"], states["silent"], states["proved"], states["unproved"]) == (["m2", "s1"], [], ["m2"], ["s1: no secret"])
 
 
-def test_older_ssod_returns_only_reported_server_states() -> None:
-    """The problem says what to do about it."""
-    (server,) = server_states({"everywhere": None, "servers": [{"name": "s1", "attached": True, "epoch": 3}]}, {})["servers"]
-    assert (server["state"], server["epoch"], server["proved"]) == ("attached", 3, None)
-    assert "run site.yml" in server["problem"]
-
-
 def test_server_states_are_empty_without_an_answer() -> None:
     assert server_states({}, {})["servers"] == []
 

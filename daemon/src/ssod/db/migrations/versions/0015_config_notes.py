@@ -8,7 +8,7 @@ down_revision = "0014"
 
 
 def upgrade() -> None:
-    # After a downgrade, people may have reset the revision, so that the older master makes snapshots (docs/operations/porting.md).
+    # After a downgrade, people may have reset the revision, so that the older master makes snapshots.
     existing = {each["name"] for each in sa.inspect(op.get_bind()).get_columns("config")}
     for column in (sa.Column("notes", sa.Text), sa.Column("noted_version", sa.Integer), sa.Column("due_at", sa.BigInteger)):
         if column.name not in existing:
