@@ -4,18 +4,21 @@
 
 # Note that this module util is **PRIVATE** to the collection. It can change at any time.
 
-"""Writes files on the managed host so that there is always either the complete old file or the complete new one."""
+"""Writes files so that there is always either the complete old file or the complete new one."""
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import hashlib
 import os
 import tempfile
 import typing as t
 
-from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+
+if t.TYPE_CHECKING:  # lookups import this file too, and must start quickly
+    from ansible.module_utils.basic import AnsibleModule
 
 
 def read_file_if_exists(path: str) -> bytes | None:
@@ -35,18 +38,19 @@ def sha256_hex(content: bytes | None) -> str | None:
 
 
 class StagedFile:
-    """A temporary file beside its destination. It is private to its owner until it is committed."""
+    """A temporary file beside its destination. It is private to its owner unless `write` gets another mode."""
 
     def __init__(self, path: str, destination: str) -> None:
         self.path = path
         self._destination = destination
 
-    def write(self, content: bytes) -> None:
+    def write(self, content: bytes, mode: int = 0o600) -> None:
         """Write to the disk, and drop the content from the page cache. So the next read shows what is on the disk."""
         try:
             with open(self.path, "wb") as stream:
                 stream.write(content)
                 stream.flush()
+                os.fchmod(stream.fileno(), mode)
                 os.fsync(stream.fileno())
                 os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         except OSError as error:
@@ -56,7 +60,7 @@ class StagedFile:
         """Replace the destination in one step."""
         try:
             os.replace(self.path, self._destination)
-            _sync_directory(os.path.dirname(self._destination))
+            sync_path(os.path.dirname(self._destination))
         except OSError as error:
             raise _unusable_file_error(self._destination, "replaced", error) from error
 
@@ -80,6 +84,13 @@ def staged_file(destination: str) -> t.Iterator[StagedFile]:
             os.unlink(path)
 
 
+def write_atomically(path: str, content: bytes, mode: int) -> None:
+    """Create or replace a file in one step. It is on the disk when this returns. Raises SsodError."""
+    with staged_file(path) as staged:
+        staged.write(content, mode)
+        staged.commit()
+
+
 def file_mode_error(mode: t.Any) -> str | None:
     """Why a mode is probably wrong. Without quotes, YAML reads 0600 as an octal number, but 600 as a decimal one, which is the mode 1130.
 
@@ -101,10 +112,14 @@ def set_file_permissions(module: AnsibleModule, path: str, mode: str, diff: dict
     return module.set_group_if_different(path, module.params["group"], changed, diff)
 
 
-def _sync_directory(directory: str) -> None:
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+def sync_path(path: str) -> None:
+    """Write a file's content, or the names in a directory, to the disk. Raises OSError."""
+    descriptor = os.open(path, os.O_RDONLY)
     try:
         os.fsync(descriptor)
+    except OSError as error:
+        if error.errno != errno.EINVAL:  # some shared folders cannot sync a directory
+            raise
     finally:
         os.close(descriptor)
 

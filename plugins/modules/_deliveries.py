@@ -66,7 +66,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as deliveries
+from ansible_collections.holdfast.sso.plugins.module_utils._files import write_atomically
 from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"
@@ -116,13 +118,7 @@ class Host:
         mode = deliveries.file_mode(path)
         if read_text(path) == content and (os.stat(path).st_mode & 0o7777, os.stat(path).st_uid) == (mode, 0):
             return False
-        staged = os.path.join(os.path.dirname(path), f".{os.path.basename(path)}.new")
-        with open(os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="utf-8", newline="") as stream:
-            stream.write(content)
-            stream.flush()
-            os.fchmod(stream.fileno(), mode)
-            os.fsync(stream.fileno())
-        os.rename(staged, path)
+        write_atomically(path, content.encode(), mode)
         self._module.set_default_selinux_context(path, False)
         self.is_changed = True
         return True
@@ -210,7 +206,7 @@ def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str], l
         return host.run_service(request.plan, request.names), [], []
     try:
         status = host.run_service(request.plan, request.names)
-    except OSError as error:
+    except (OSError, SsodError) as error:
         return "", [str(error)], []
     # The fallback would drop a restart that is still to come.
     if request.waits_for_units or deliveries.delivery_errors(status, request.changed):
@@ -252,7 +248,7 @@ def main() -> None:
     host, request = Host(module), deliveries.Request(**json.loads(module.params["request"]))
     try:
         result = {"refusals": host.check(request.checked) if request.checked else []} if module.check_mode else apply_request(host, request)
-    except OSError as error:
+    except (OSError, SsodError) as error:
         module.fail_json(changed=host.is_changed, msg=f"the deliveries cannot be installed: {error}")
     module.exit_json(**{"changed": host.is_changed, "is_stale": False, "refusals": [], "failures": [], "status": "", **result})
 

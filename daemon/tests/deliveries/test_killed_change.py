@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import os
+import re
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -19,12 +20,25 @@ from ssod.deliveries.jobs import Act, Job, Observed
 from ssod.deliveries.plan import Delivery, Plan, UnitAction
 from ssod.deliveries.runner import JobRunner
 from ssod.deliveries.service import DeliveryService, JobResult, list_copies
-from ssod.deliveries.state import read_state, write_state
+from ssod.deliveries.state import read_state
 from ssod.deliveries.template import ConfigName
 from ssod.deliveries.units import UnitView
+from ssod.system.disk import write_atomically
 
 KILLED = 9
-TRACED = {"stage", "commit", "discard", "write", "restore", "_replace", "_restore", "keep_copy", "remove_copy", "write_state"}
+TRACED = {
+    "stage",
+    "commit",
+    "discard",
+    "write",
+    "restore",
+    "_replace",
+    "_restore",
+    "keep_copy",
+    "remove_copy",
+    "write_atomically",
+    "staged_file",
+}
 
 
 class Host:
@@ -63,7 +77,7 @@ class Host:
         pass
 
     def save(self, encoded: bytes) -> None:
-        write_state(self.plan.state_file, encoded)
+        write_atomically(self.plan.state_file, encoded)
 
     def start_job(self, group: int, job: Job, unit: str) -> None:
         result = "failed" * ("bad" in self.files().values()) if isinstance(job, Act) else self.runner.run(job, "")
@@ -78,7 +92,7 @@ def is_killed_at_line(count: int, work: Callable[[], None]) -> bool:
     def trace(frame: FrameType, event: str, _argument: object) -> Any:
         if event == "line" and next(lines) == count:
             os._exit(KILLED)
-        return trace if frame.f_code.co_name in TRACED and "deliveries" in frame.f_code.co_filename else None
+        return trace if frame.f_code.co_name in TRACED and re.search("deliveries|system.disk", frame.f_code.co_filename) else None
 
     if (child := os.fork()) == 0:
         code = 1

@@ -9,11 +9,13 @@
 from __future__ import annotations
 
 import contextlib
-import errno
 import os
 import subprocess
 import tempfile
 import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._files import sync_path, write_atomically
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SHARED_MEMORY_DIR = "/dev/shm"  # noqa: S108  only as the parent of a private temporary directory
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
@@ -128,18 +130,6 @@ def _read_file(path: str) -> bytes:
         raise ControlNodeFileError(f"{path} cannot be read: {error.strerror}") from None
 
 
-def sync_path(path: str) -> None:
-    """Write a file's content, or the names in a directory, to the disk. Raises OSError."""
-    descriptor = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    except OSError as error:
-        if error.errno != errno.EINVAL:  # some shared folders cannot sync a directory
-            raise
-    finally:
-        os.close(descriptor)
-
-
 def make_directories(path: str) -> None:
     """Make a private directory and its missing parents, so that they survive a power cut. Raises OSError."""
     path = os.path.abspath(path)
@@ -151,21 +141,10 @@ def make_directories(path: str) -> None:
 
 def _write_atomically(path: str, content: bytes, mode: int) -> None:
     """Write a file so that there is always either the complete old one or the complete new one."""
-    directory = os.path.dirname(path)
-    temporary = None
     try:
-        make_directories(directory)
-        descriptor, temporary = tempfile.mkstemp(prefix=f".{os.path.basename(path)}.", dir=directory)
-        with open(descriptor, "wb") as stream:
-            stream.write(content)
-            stream.flush()
-            os.fchmod(descriptor, mode)
-            os.fsync(descriptor)
-        os.replace(temporary, path)
-        temporary = None
-        sync_path(directory)
+        make_directories(os.path.dirname(path))
+        write_atomically(path, content, mode)
     except OSError as error:
         raise ControlNodeFileError(f"{path} cannot be written: {error.strerror}") from None
-    finally:
-        if temporary is not None:
-            os.unlink(temporary)
+    except SsodError as error:
+        raise ControlNodeFileError(error.detail) from None

@@ -2,7 +2,6 @@
 (core/audit.py).
 """
 
-import os
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -32,6 +31,7 @@ from ssod.core.audit import (
 )
 from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
 from ssod.errors import MSGSPEC_DECODE_ERRORS, AuditUnavailable
+from ssod.system.disk import write_atomically
 
 # Keep this many of the last lines in memory, for the status page.
 MAX_RECENT_AUDIT_LINES = 20
@@ -173,9 +173,7 @@ class AuditWriter:
         head = self.head
         self._file.sync()
         if head != self.last_checkpoint:
-            temporary = self._checkpoint_path.with_name(f"{self._checkpoint_path.name}.new")
-            temporary.write_bytes(msgspec.json.encode(head))
-            os.replace(temporary, self._checkpoint_path)
+            write_atomically(self._checkpoint_path, msgspec.json.encode(head))
             self.last_checkpoint = head
 
     def close(self) -> None:

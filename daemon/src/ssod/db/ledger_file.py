@@ -8,7 +8,7 @@ import msgspec
 
 from ssod.core.ha.ledger import Ledger
 from ssod.errors import MSGSPEC_DECODE_ERRORS
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 # The names of two files in the state directory.
 LEDGER_FILE, SEALED_KEYRING_FILE = "ledger.json", "keyring.sealed"

@@ -21,8 +21,9 @@ from ssod.deliveries.metrics import REFRESH_SECONDS, MetricsWriter
 from ssod.deliveries.plan import Plan
 from ssod.deliveries.runner import JobRunner
 from ssod.deliveries.service import DeliveryService, JobResult, RetryRequested, ServiceEvent, list_copies
-from ssod.deliveries.state import read_state, write_state
+from ssod.deliveries.state import read_state
 from ssod.remote import ClientConfig, RemoteClient
+from ssod.system.disk import write_atomically
 from ssod.system.memory import protect_memory
 from ssod.system.sd_notify import SystemdNotifier
 
@@ -46,7 +47,7 @@ class _RealHost:
         print(priority + " ".join(message.split()), file=sys.stderr, flush=True)
 
     def save(self, encoded: bytes) -> None:
-        write_state(self._plan.state_file, encoded)
+        write_atomically(self._plan.state_file, encoded)
 
     def start_job(self, group: int, job: Job, unit: str) -> None:
         self.start_thread(lambda: self.events.put(JobResult(group, job, self._runner.run(job, unit))))

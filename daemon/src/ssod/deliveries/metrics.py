@@ -1,7 +1,6 @@
 """Writes the states of the deliveries into a file for the textfile collector of node_exporter."""
 
 import errno
-import os
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -13,6 +12,7 @@ from ssod.deliveries.jobs import Environment
 from ssod.deliveries.plan import Plan
 from ssod.deliveries.service import DeliveryService
 from ssod.deliveries.status import DeliveryState, HostView, judge_delivery
+from ssod.system.disk import write_atomically
 
 # The file is written at least this often (seconds).
 REFRESH_SECONDS = 30.0
@@ -69,7 +69,8 @@ class MetricsWriter:
             return
         self._written, self._written_at = (states, bool(contact)), host.monotonic
         try:
-            self._write(format_metrics(states, contact, read_expiry(self._certificate)))
+            text = format_metrics(states, contact, read_expiry(self._certificate))
+            write_atomically(self._path, text.encode(), mode=0o644, sync=False)
             self._problem = ""
         except FileNotFoundError:
             self._had_directory = False
@@ -79,15 +80,3 @@ class MetricsWriter:
             if (problem := f"{self._path} cannot be written: {error.strerror}") != self._problem:
                 self._log(problem, is_problem=True)
             self._problem = problem
-
-    def _write(self, text: str) -> None:
-        """Replace the file atomically, and follow no link.
-
-        The directory may belong to the user of node_exporter, who could plant one.
-        """
-        staged = self._path.with_suffix(".new")
-        staged.unlink(missing_ok=True)
-        with staged.open("x", encoding="utf-8") as stream:
-            os.fchmod(stream.fileno(), 0o644)
-            stream.write(text)
-        staged.replace(self._path)

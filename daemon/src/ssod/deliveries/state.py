@@ -17,7 +17,6 @@ from ssod.deliveries.plan import Verb
 from ssod.deliveries.state_upgrade import upgrade_state
 from ssod.deliveries.transitions import Phase
 from ssod.deliveries.verdict import Verdict, Watch
-from ssod.system.disk import sync_name, sync_path
 
 # `struct flock` of fcntl(2): type, whence, start, length and process.
 _FLOCK = struct.Struct("hhqqi4x")
@@ -105,15 +104,6 @@ def read_state(path: Path) -> State:
         return msgspec.convert(upgrade_state(document, time.monotonic(), time.time()) if "pending" in document else document, State)
     except (FileNotFoundError, ValueError, LookupError, TypeError):
         return State()
-
-
-def write_state(path: Path, encoded: bytes) -> None:
-    """Raises OSError."""
-    staged = path.with_suffix(".new")
-    staged.write_bytes(encoded)
-    sync_path(staged)
-    staged.replace(path)
-    sync_name(path)
 
 
 def lock_state(path: Path) -> bool:

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509.oid import NameOID
 
 from ssod.core.crypto.x509 import SSOD_MARK
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 CA_NAME = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "Holdfast development CA")])
 LIFETIME = timedelta(days=3650)

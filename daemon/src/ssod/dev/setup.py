@@ -11,7 +11,7 @@ import pyrage
 
 from ssod.config import Config
 from ssod.errors import ConfigurationRefused
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 BACKUP_FILE = "master-secret.age"
 IDENTITY_FILE = "backup-identity"

@@ -10,7 +10,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.clock_watch import ClockWatch, carry_over, describe_jump
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.node.state import Node
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 # Seconds between two writes of the file. This must be much less than RESTART_TOLERANCE.
 CLOCK_FILE_INTERVAL = 60.0

@@ -11,7 +11,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.newer_database import PeerEpoch
 from ssod.db.database import Database
 from ssod.errors import MSGSPEC_DECODE_ERRORS
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 
 class _File(msgspec.Struct):

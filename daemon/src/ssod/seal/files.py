@@ -1,23 +1,10 @@
-"""Writes and destroys private files. After a crash, a file has its old content or its new one."""
+"""Destroys files that held secrets."""
 
 import os
 from pathlib import Path
 
-
-def write_atomically(path: Path, content: bytes) -> None:
-    """Write a file with mode 0600. When this returns, the file is certainly on the disk."""
-    temporary = path.with_name(f".{path.name}.{os.getpid()}")
-    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    try:
-        with os.fdopen(descriptor, "wb") as file:
-            file.write(content)
-            file.flush()
-            os.fsync(file.fileno())
-        temporary.replace(path)
-    except BaseException:
-        temporary.unlink(missing_ok=True)
-        raise
-    _sync_directory(path.parent)
+from ssod.system.disk import sync_name
+from ssod.system.disk import write_atomically as write_atomically  # noqa: PLC0414
 
 
 def shred_file(path: Path) -> None:
@@ -31,12 +18,4 @@ def shred_file(path: Path) -> None:
         file.flush()
         os.fsync(file.fileno())
     path.unlink(missing_ok=True)
-    _sync_directory(path.parent)
-
-
-def _sync_directory(path: Path) -> None:
-    directory = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(directory)
-    finally:
-        os.close(directory)
+    sync_name(path)

@@ -12,7 +12,7 @@ from ssod.core.crypto.aead import AES_KEY_BYTES, NONCE_BYTES, Xaes256Gcm
 from ssod.core.crypto.keyring import RandomBytesSource
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import ConfigurationRefused
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 
 SEALING_KEY_CREDENTIAL: Final = "sealing-key"
 PKCS11_PIN_CREDENTIAL: Final = "sealing-pin"

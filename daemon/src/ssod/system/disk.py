@@ -2,6 +2,8 @@
 
 import errno
 import os
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 
@@ -23,3 +25,42 @@ def sync_name(path: Path) -> None:
         sync_path(path.absolute().parent)
     except PermissionError:  # a directory that one may write to, but not read
         os.sync()
+
+
+def write_atomically(target: Path, data: bytes | Iterable[bytes], *, mode: int = 0o600, sync: bool = True) -> None:
+    """Create or replace a file in one step, so that a reader sees the old content or the new one. Raises OSError.
+
+    With `sync`, the file is on the disk when this returns. Without it, a power cut may leave an empty file.
+    """
+    with staged_file(target, data, mode=mode, sync=sync) as path:
+        path.replace(target)
+    if sync:
+        sync_name(target)
+
+
+@contextmanager
+def staged_file(target: Path, data: bytes | Iterable[bytes], *, mode: int = 0o600, sync: bool = True) -> Iterator[Path]:
+    """Write a temporary file beside `target`, and delete it at the end unless the caller has renamed it. Raises OSError."""
+    path = temporary_path(target)
+    # O_EXCL follows no link. The directory may belong to another user, who could plant one.
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    try:
+        with open(descriptor, "wb") as file:
+            os.fchmod(descriptor, mode)
+            file.writelines([data] if isinstance(data, bytes) else data)
+            file.flush()
+            if sync:
+                os.fsync(descriptor)
+        yield path
+    finally:
+        path.unlink(missing_ok=True)
+
+
+def temporary_path(target: Path) -> Path:
+    return target.with_name(f".{target.name}.{os.urandom(4).hex()}.new")
+
+
+def move_into_place(path: Path, target: Path) -> None:
+    """Give a prepared file its final name in one step, and write the new name to the disk."""
+    path.replace(target)
+    sync_name(target)

@@ -12,7 +12,7 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.output import warn
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, format_byte_size
 from ssod.core.text import NotText, decode_file, single_line
-from ssod.system.disk import sync_name
+from ssod.system.disk import move_into_place, staged_file
 
 STDIN_PATH = Path("-")
 
@@ -82,31 +82,18 @@ def require_unused_path(path: Path, next_step: str) -> None:
 
 def write_private_file(target: Path, data: bytes | Iterable[bytes]) -> None:
     """Create or replace a private file in one step."""
-    with staged_file(target, data) as path:
+    with staged_private_file(target, data) as path:
         move_into_place(path, target)
 
 
 @contextmanager
-def staged_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
-    """A private file (0600) beside `target`, written to the disk. It is deleted at the end, unless it was published."""
-    path = temporary_path(target)
+def staged_private_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
+    """Like `staged_file`, but an OSError becomes a UsageError that names `target`."""
     try:
-        _create_synced_file(path, data)
-        yield path
+        with staged_file(target, data) as path:
+            yield path
     except OSError as error:
         raise UsageError(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is unchanged") from None
-    finally:
-        path.unlink(missing_ok=True)
-
-
-def temporary_path(target: Path) -> Path:
-    return target.with_name(f".{target.name}.{os.urandom(4).hex()}.new")
-
-
-def move_into_place(path: Path, target: Path) -> None:
-    """Give a prepared file its final name in one step, and write the new name to the disk."""
-    os.replace(path, target)
-    sync_name(target)
 
 
 def read_back_from_disk(path: Path) -> bytes:
@@ -115,12 +102,3 @@ def read_back_from_disk(path: Path) -> bytes:
     with open(descriptor, "rb") as file:
         os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
         return file.read()
-
-
-def _create_synced_file(path: Path, data: bytes | Iterable[bytes]) -> None:
-    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
-    with open(descriptor, "wb") as file:
-        os.fchmod(descriptor, 0o600)
-        file.writelines([data] if isinstance(data, bytes) else data)
-        file.flush()
-        os.fsync(descriptor)

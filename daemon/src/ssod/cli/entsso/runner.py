@@ -3,7 +3,6 @@
 import codecs
 import csv
 import io
-import os
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
 from pathlib import Path
@@ -12,7 +11,6 @@ import msgspec
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import temporary_path
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.common.session import CliSession
 from ssod.cli.common.steps import ChangeStep
@@ -25,6 +23,7 @@ from ssod.entsso.principals import DesiredMapping
 from ssod.schemas.access import RoleWritten
 from ssod.schemas.applications import ApplicationWritten, Config, ConfigWritten
 from ssod.schemas.mappings import Loaded
+from ssod.system.disk import write_atomically
 
 IMPORT_SOURCE_LABEL = "the ENTSSO files"
 
@@ -128,10 +127,7 @@ def _write_csv_templates(
     for path, name in new.items():
         path.parent.mkdir(mode=0o700, exist_ok=True)
         # Do not flush each file to the disk: there may be thousands, and another run writes missing ones.
-        temporary = temporary_path(path)
-        with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            file.writelines(_render_credentials_csv(fields[name], incomplete[name]))
-        temporary.rename(path)
+        write_atomically(path, _render_credentials_csv(fields[name], incomplete[name]), sync=False)
 
 
 def _render_credentials_csv(fields: list[str], mappings: Iterable[DesiredMapping]) -> Iterator[bytes]:

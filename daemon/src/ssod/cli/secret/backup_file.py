@@ -11,7 +11,7 @@ import msgspec
 
 from ssod.cli.common.client import Response, SsodClient, api_path
 from ssod.cli.common.errors import CliError, CommandRefused, UsageError
-from ssod.cli.common.files import move_into_place, read_back_from_disk, staged_file
+from ssod.cli.common.files import read_back_from_disk, staged_private_file
 from ssod.cli.common.output import warn
 from ssod.cli.common.session import CliSession
 from ssod.cli.common.steps import ChangeStep
@@ -21,6 +21,7 @@ from ssod.core.text import decode_file
 from ssod.schemas.decoding import decode_answer_with_defaults
 from ssod.schemas.master import Master
 from ssod.schemas.secret import About, Backup, BackupVerified, Secret
+from ssod.system.disk import move_into_place
 
 SHOW_KEYRING_COMMAND = "ssoctl secret show"
 
@@ -37,7 +38,7 @@ def create_backup(session: CliSession, output: Path, protection: BackupProtectio
     # Store `about` exactly as ssod sent it, because a newer ssod may have added members.
     about = msgspec.json.format(bytes(msgspec.json.decode(response.raw, type=dict[str, msgspec.Raw])["about"]), indent=2) + b"\n"
     about_file = _about_file(output)
-    with staged_file(output, response.document.backup) as new, staged_file(about_file, about) as new_about:
+    with staged_private_file(output, response.document.backup) as new, staged_private_file(about_file, about) as new_about:
         _verify_backup(client, read_back_from_disk(new), protection, place, record=None)
         _rename_if_needed(client, output, response.document.about)
         publish_step = ChangeStep(f"{output} was replaced by the new backup, which ssod had opened", SHOW_KEYRING_COMMAND)

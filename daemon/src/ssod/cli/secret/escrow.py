@@ -13,10 +13,10 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import read_back_from_disk, require_unused_path, temporary_path, write_private_file
+from ssod.cli.common.files import read_back_from_disk, require_unused_path, write_private_file
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
-from ssod.system.disk import sync_name, sync_path
+from ssod.system.disk import sync_name, sync_path, temporary_path
 
 ESCROW_FORMAT_ID = "holdfast escrow 1"
 ESCROW_MANIFEST_FILE = "escrow.json"

@@ -13,7 +13,7 @@ import msgspec
 import typer
 
 from ssod.cli.common.errors import CliError, UsageError
-from ssod.cli.common.files import check_output_path, move_into_place, read_file_or_stdin, temporary_path
+from ssod.cli.common.files import check_output_path, read_file_or_stdin
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json, print_table
@@ -25,7 +25,7 @@ from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile,
 from ssod.cli.secret.database_errors import translate_database_errors
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.schemas.recovery import TakeOverReport, VerificationReport
-from ssod.system.disk import sync_path
+from ssod.system.disk import move_into_place, sync_path, temporary_path
 
 if TYPE_CHECKING:
     from ssod.core.ha.ledger import Ledger

@@ -15,12 +15,12 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.errors import NotAllowed, UsageError
-from ssod.cli.common.files import check_output_path, move_into_place, read_single_line_file, temporary_path
+from ssod.cli.common.files import check_output_path, read_single_line_file
 from ssod.cli.common.options import path_option
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
-from ssod.system.disk import sync_name, sync_path
+from ssod.system.disk import move_into_place, sync_name, sync_path, temporary_path
 
 app = typer.Typer(no_args_is_help=True, help="Create the key that seals this host's keyring.")
 

@@ -1,0 +1,35 @@
+"""A file is replaced in one step, with the mode that the caller names."""
+
+import stat
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ssod.system.disk import write_atomically
+
+
+@pytest.mark.parametrize("sync", [True, False])
+def test_file_is_private_unless_a_mode_is_given(tmp_path: Path, sync: bool) -> None:
+    write_atomically(tmp_path / "private", b"one", sync=sync)
+    write_atomically(tmp_path / "public", [b"t", b"wo"], mode=0o644, sync=sync)
+    found = {each.name: (each.read_bytes(), stat.S_IMODE(each.stat().st_mode)) for each in tmp_path.iterdir()}
+    assert found == {"private": (b"one", 0o600), "public": (b"two", 0o644)}
+
+
+def test_link_is_replaced_and_not_followed(tmp_path: Path) -> None:
+    (other := tmp_path / "other").write_bytes(b"old")
+    (link := tmp_path / "link").symlink_to(other)
+    write_atomically(link, b"new")
+    assert (other.read_bytes(), link.read_bytes(), link.is_symlink()) == (b"old", b"new", False)
+
+
+def test_failed_write_leaves_only_the_old_file(tmp_path: Path) -> None:
+    def fail_halfway() -> Iterator[bytes]:
+        yield b"new"
+        raise OSError("the disk is full")
+
+    (file := tmp_path / "file").write_bytes(b"old")
+    with pytest.raises(OSError, match="the disk is full"):
+        write_atomically(file, fail_halfway())
+    assert (list(tmp_path.iterdir()), file.read_bytes()) == ([file], b"old")
