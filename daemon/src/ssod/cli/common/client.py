@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Generic, Protocol, TypeVar
 from urllib.parse import quote, urlencode
 
-import httptools
 import msgspec
 
 from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, SsodUnreachable, UnexpectedResponse, UsageError
@@ -47,29 +46,6 @@ def api_path(*segments: str, query: Mapping[str, object] | None = None) -> str:
         return f"{path}?{urlencode(query)}" if query else path
     except UnicodeEncodeError:
         raise _not_utf8_error() from None
-
-
-class _ResponseReader:
-    """Reads one response. Python's `http.client` takes longer to load than most commands take to run."""
-
-    def __init__(self) -> None:
-        self.body = bytearray()
-        self._is_complete = False
-
-    def on_body(self, chunk: bytes) -> None:
-        self.body += chunk
-
-    def on_message_complete(self) -> None:
-        self._is_complete = True
-
-    def read(self, connection: socket.socket) -> int:
-        """Returns the status. Stops after MAX_RESPONSE_BYTES. Raises OSError, HttpParserError."""
-        parser = httptools.HttpResponseParser(self)
-        while not self._is_complete and len(self.body) <= MAX_RESPONSE_BYTES:
-            if not (chunk := connection.recv(1 << 18)):
-                raise ConnectionResetError
-            parser.feed_data(chunk)
-        return parser.get_status_code()
 
 
 class Transport(Protocol):
@@ -113,21 +89,26 @@ class SocketTransport:
     def _send(
         self, connection: socket.socket, method: str, path: str, payload: bytes, step: ChangeStep | None
     ) -> tuple[int, bytes]:
-        head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAccept: application/json\r\nContent-Length: {len(payload)}\r\n"
-        head += "Content-Type: application/json\r\n\r\n" if payload else "\r\n"
-        response = _ResponseReader()
+        import http.client  # slow to import, and `--help` or a wrong command line does not need it
+
+        client = http.client.HTTPConnection("localhost")
+        client.sock = connection
+        headers = {"Accept": "application/json"} | ({"Content-Type": "application/json"} if payload else {})
         try:
             # If a body is too large, ssod answers before it has read all of it, and then closes the connection. Read that answer.
             with suppress(BrokenPipeError, ConnectionResetError):
-                connection.sendall(head.encode() + payload)
-            status = response.read(connection)
+                client.request(method, path, payload, headers)
+            with client.getresponse() as response:
+                body = response.read(MAX_RESPONSE_BYTES + 1)
+            if len(body) > MAX_RESPONSE_BYTES:
+                raise _unexpected_response_error("an answer that is too large", step)
+            if response.length:  # `read` with a limit does not report missing bytes
+                raise http.client.IncompleteRead(body, response.length)
         except TimeoutError:
             raise no_response_error(f"ssod on {self._path} did not answer within {connection.gettimeout():.0f} s", step) from None
-        except (OSError, httptools.HttpParserError) as error:
+        except (OSError, http.client.HTTPException) as error:
             raise no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
-        if len(response.body) > MAX_RESPONSE_BYTES:
-            raise _unexpected_response_error("an answer that is too large", step)
-        return status, bytes(response.body)
+        return response.status, body
 
 
 class SsodClient:
