@@ -3,8 +3,12 @@
 import errno
 import time
 from collections.abc import Iterator, Mapping
+from itertools import product
 from pathlib import Path
-from typing import get_args
+from typing import NamedTuple, get_args
+
+from prometheus_client import generate_latest
+from prometheus_client.core import GaugeMetricFamily
 
 from ssod.deliveries.certificate import read_expiry
 from ssod.deliveries.errors import SandboxOutdated
@@ -16,27 +20,25 @@ from ssod.system.disk import write_atomically
 
 # The file is written at least this often (seconds).
 REFRESH_SECONDS = 30.0
-_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
 
 
-def _gauge(name: str, description: str, samples: Mapping[str, float]) -> Iterator[str]:
-    yield f"# HELP holdfast_delivery_{name} {description}\n# TYPE holdfast_delivery_{name} gauge\n"
-    yield from (f"holdfast_delivery_{name}{labels} {value:.0f}\n" for labels, value in samples.items())
+class _Gauges(NamedTuple):
+    """A collector for prometheus_client. `contact` and `expiry` are in seconds since 1970."""
 
+    states: Mapping[str, DeliveryState]
+    contact: float
+    expiry: float | None
 
-def format_metrics(states: Mapping[str, DeliveryState], contact: float, expiry: float | None) -> str:
-    samples = {
-        f'{{delivery="{name.translate(_ESCAPES)}",state="{each}"}}': float(each == state)
-        for name, state in states.items()
-        for each in get_args(DeliveryState)
-    }
-    return "".join(
-        (
-            *_gauge("state", "1 for the state of each delivery.", samples),
-            *_gauge("last_contact_timestamp_seconds", "When a server last answered for every application.", {"": contact}),
-            *_gauge("certificate_expiry_timestamp_seconds", "When this host's certificate ends.", {"": expiry} if expiry else {}),
-        )
-    )
+    def collect(self) -> Iterator[GaugeMetricFamily]:
+        states = GaugeMetricFamily("holdfast_delivery_state", "1 for the state of each delivery.", labels=["delivery", "state"])
+        for (name, state), each in product(self.states.items(), get_args(DeliveryState)):
+            states.add_metric([name, each], each == state)
+        yield states
+        for name, description, seconds in (
+            ("last_contact", "When a server last answered for every application.", round(self.contact)),
+            ("certificate_expiry", "When this host's certificate ends.", self.expiry),
+        ):
+            yield GaugeMetricFamily(f"holdfast_delivery_{name}_timestamp_seconds", description, seconds)
 
 
 class MetricsWriter:
@@ -69,8 +71,8 @@ class MetricsWriter:
             return
         self._written, self._written_at = (states, bool(contact)), host.monotonic
         try:
-            text = format_metrics(states, contact, read_expiry(self._certificate))
-            write_atomically(self._path, text.encode(), mode=0o644, sync=False)
+            text = generate_latest(_Gauges(states, contact, read_expiry(self._certificate)))
+            write_atomically(self._path, text, mode=0o644, sync=False)
             self._problem = ""
         except FileNotFoundError:
             self._had_directory = False
