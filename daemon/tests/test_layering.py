@@ -121,9 +121,13 @@ def test_core_imports_no_module_for_io_time_or_threads() -> None:
 
 
 def test_only_one_file_imports_ciphers() -> None:
-    """Only core/crypto/aead.py imports ciphers."""
-    touching = [path for path in SOURCE.rglob("*.py") if any("primitives.ciphers" in name for name in imports(path))]
-    assert touching == [SOURCE / "core" / "crypto" / "aead.py"]
+    """Only core/crypto/aead.py imports ciphers for our own data. The reader of the snap-in's exports needs their 3DES."""
+    touching = {
+        path for path in SOURCE.rglob("*.py") if any(re.search(r"\.ciphers|Crypto\.Cipher", name) for name in imports(path))
+    }
+    snapin = SOURCE / "entsso" / "snapin_export.py"
+    assert touching == {SOURCE / "core" / "crypto" / "aead.py", snapin}
+    assert not [name for name in imports(snapin) if "aead" in name or "primitives.ciphers.algorithms" in name]
 
 
 def test_only_one_file_imports_pkcs11() -> None:

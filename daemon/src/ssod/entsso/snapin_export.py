@@ -145,21 +145,25 @@ def _decode_base64(content: bytes) -> bytes | None:
 
 def decrypt_3des_export(content: bytes, password: str) -> str:
     """Decrypt an export, and return its text. Raises InvalidEntssoFile if the password is wrong or the file is damaged."""
-    from Crypto.Cipher import DES3
-    from Crypto.Util.Padding import unpad
+    from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
+    from cryptography.hazmat.primitives.ciphers import Cipher, modes
+    from cryptography.hazmat.primitives.padding import PKCS7
 
     # The snap-in uses this weak encryption. Holdfast only reads it.
     key = hashlib.md5(password.encode(), usedforsecurity=False).digest()
+    # Its 3DES has two keys, so the third key is the first one again.
+    decryptor = Cipher(TripleDES(key + key[:_DES_BLOCK_BYTES]), modes.ECB()).decryptor()  # noqa: S305
     try:
-        padded = DES3.new(key, DES3.MODE_ECB).decrypt(_decode_base64(content) or b"")
+        padded = decryptor.update(_decode_base64(content) or b"") + decryptor.finalize()
     except ValueError:
         raise WrongExportPassword from None
     # Each block is encrypted by itself. So if the beginning can be read, the password is right.
     beginning = padded[:16000].decode("utf-8-sig", "replace")
     if not SNAPIN_ROOT_TAG_PATTERN.search(beginning[:4000]) and not _EXPORT_BEGINNING_PATTERN.match(beginning):
         raise WrongExportPassword
+    unpadder = PKCS7(TripleDES.block_size).unpadder()
     try:
-        text = unpad(padded, _DES_BLOCK_BYTES).decode("utf-8-sig")
+        text = (unpadder.update(padded) + unpadder.finalize()).decode("utf-8-sig")
     except ValueError:
         raise InvalidEntssoFile("it is cut off or damaged: the password decrypts only its beginning", COPY_AGAIN) from None
     return text
