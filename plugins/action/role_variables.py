@@ -10,9 +10,9 @@ import functools
 import pathlib
 import typing as t
 
-import yaml
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
+from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import KEEP_RANGES, place_errors
@@ -93,7 +93,7 @@ def load_variable_specs(without: t.Collection[str] = ()) -> dict[str, dict[str, 
 
 @functools.cache
 def _load_entry_points(path: pathlib.Path) -> dict[str, dict[str, t.Any]]:
-    return yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))["argument_specs"]  # noqa: S506
+    return yaml_load(path.read_text(encoding="utf-8"))["argument_specs"]
 
 
 def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:
@@ -126,7 +126,7 @@ def unknown_dict_key_errors(name: str, value: t.Any, known: t.Collection[str]) -
 
 def variables_with_default() -> set[str]:
     """The variables with a default that is not empty. In YAML, `sso_port:` without a value replaces the default with nothing."""
-    defaults = [yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.SafeLoader) for path in ROLES_DIR.glob("*/defaults/main.yml")]
+    defaults = [yaml_load(path.read_text(encoding="utf-8")) for path in ROLES_DIR.glob("*/defaults/main.yml")]
     return {name for each in defaults for name, value in each.items() if value not in ("", [], {})} - NULLABLE_VARIABLES
 
 
