@@ -176,4 +176,5 @@ def test_cli_imports_no_internals_of_the_daemon() -> None:
 
 def test_deliveries_import_no_internals_of_the_daemon() -> None:
     for path in [SOURCE / "remote.py", *(SOURCE / "deliveries").glob("*.py")]:
-        assert imported_packages(path) <= {"client", "remote", "schemas", "system"}, path
+        assert imported_packages(path) <= {"client", "core", "remote", "schemas", "system"}, path
+        assert all(name.startswith("ssod.core.durations") for name in imports(path) if name.startswith("ssod.core")), path

@@ -11,6 +11,7 @@ from typing import Final, Literal
 from ssod.access.policy_cache import PolicyCache
 from ssod.common.ports import AuditRecorder, Call
 from ssod.core.access import ROLES_BY_RIGHT, Caller, Role, effective_roles, require_right
+from ssod.core.durations import format_timestamp
 from ssod.db.records import Application
 from ssod.errors import ApplicationDisabled, AuditUnavailable, DatabaseUnavailable, SsoDisabled
 
@@ -136,6 +137,6 @@ class Authorizer:
     def require_sso_enabled(self) -> None:
         if self._policy.disabled_at is not None:
             raise SsoDisabled(
-                f"SSO has been disabled everywhere since {self._policy.disabled_at:%Y-%m-%dT%H:%M:%SZ}",
+                f"SSO has been disabled everywhere since {format_timestamp(self._policy.disabled_at)}",
                 next_step="an SSO administrator enables it with `ssoctl sso enable`",
             )

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 from msgspec.structs import astuple
 
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.ledger import LedgerRevocation
 from ssod.db.records import Revocation
 from ssod.errors import CertificateRevoked
@@ -31,7 +32,7 @@ class RevocationList:
         revocation = self.revoked_keys.get(key)
         if revocation is not None:
             raise CertificateRevoked(
-                f"the certificate of {revocation.name} has been revoked since {revocation.revoked_at:%Y-%m-%dT%H:%M:%SZ}",
+                f"the certificate of {revocation.name} has been revoked since {format_timestamp(revocation.revoked_at)}",
                 next_step="a server gets a new certificate from add_server.yml. For a program or a person, delete its folder on the"
                 " control node, and run issue_certificate.yml. On a client, delete /etc/ssoctl/tls, and run site.yml",
             )

@@ -8,9 +8,9 @@ from ssod.api.handler import Request
 from ssod.api.requests import RoleBody, SsoBody
 from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route
+from ssod.core.durations import format_timestamp
 from ssod.errors import DatabaseUnavailable, InvalidValue, RoleNotFound, VersionConflict, WouldLockOutCaller
 from ssod.schemas import access as schemas
-from ssod.schemas.base import format_timestamp
 
 
 class RoleRoutes(RouteGroup):

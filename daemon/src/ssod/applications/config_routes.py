@@ -22,7 +22,7 @@ from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.config_reader import ConfigReader, ConfigResponse, DecryptedConfig
 from ssod.applications.config_writer import ConfigWriter
 from ssod.core.config_notes import ConfigNotes
-from ssod.core.durations import format_unix_time
+from ssod.core.durations import format_timestamp, format_unix_time
 from ssod.core.field_dates import fields_of_date_changes, parse_field_dates
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES, OFFLINE_LONG_POLL_SECONDS
 from ssod.db.entry_writer import WriteOptions
@@ -35,7 +35,7 @@ from ssod.errors import (
 )
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import applications as schemas
-from ssod.schemas.base import Deleted, format_timestamp
+from ssod.schemas.base import Deleted
 
 REVEAL_PARAMETER = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
 

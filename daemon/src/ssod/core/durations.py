@@ -2,6 +2,7 @@
 
 import re
 from datetime import UTC, datetime, timedelta
+from typing import overload
 
 _DURATION_PATTERN = re.compile(r"(\d+)([smhd])")
 _TIME_UNIT_BY_SUFFIX = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
@@ -35,6 +36,22 @@ def parse_iso_time(text: str) -> datetime:
     return time.astimezone(UTC) if time.tzinfo else time.replace(tzinfo=UTC)
 
 
+@overload
+def format_timestamp(moment: datetime) -> str: ...
+@overload
+def format_timestamp(moment: None) -> None: ...
+
+
+def format_timestamp(moment: datetime | None) -> str | None:
+    """RFC 3339, in whole seconds. `moment` must be in UTC."""
+    return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None
+
+
+def format_precise_timestamp(moment: datetime) -> str:
+    """RFC 3339, with microseconds. `moment` must be in UTC."""
+    return f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}"
+
+
 def format_unix_time(seconds: float) -> str:
     """RFC 3339, in whole seconds."""
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
+    return format_timestamp(datetime.fromtimestamp(seconds, UTC))

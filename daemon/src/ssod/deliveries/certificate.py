@@ -1,10 +1,11 @@
 """Reads when this host's certificate ends."""
 
 import re
-from datetime import UTC, datetime
 from pathlib import Path
 
 from cryptography import x509
+
+from ssod.core.durations import format_unix_time
 
 WARNING_SECONDS = 30 * 86_400
 _NEXT_STEP = "Next: run renew_certificates.yml"
@@ -24,7 +25,7 @@ def describe_expiry(expiry: float | None, now: float) -> str:
     if expiry is None or expiry - now > WARNING_SECONDS:
         return ""
     verb = "has expired" if expiry <= now else "expires"
-    return f"this host's certificate {verb} at {datetime.fromtimestamp(expiry, UTC):%Y-%m-%dT%H:%M:%SZ}. {_NEXT_STEP}"
+    return f"this host's certificate {verb} at {format_unix_time(expiry)}. {_NEXT_STEP}"
 
 
 def explain_outage(reason: str, expiry: float | None, now: float) -> str:

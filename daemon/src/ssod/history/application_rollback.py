@@ -12,6 +12,7 @@ from ssod.access.authorizer import Permit
 from ssod.applications.service import ApplicationService
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
+from ssod.core.durations import format_precise_timestamp
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
 from ssod.core.newest import newer_row_error
 from ssod.core.restore import GAP_IN_HISTORY, LOST_IN_RESTORE, find_repaired_version, target_at_time, target_of_undelete
@@ -31,7 +32,6 @@ from ssod.history.restore_repository import RestoreRepository
 from ssod.history.restorer import RestoredEntry, Restorer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType
-from ssod.schemas.base import format_precise_timestamp
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 PAGE_ENTRIES = 500

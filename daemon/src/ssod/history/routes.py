@@ -12,6 +12,7 @@ from ssod.api.response import Response
 from ssod.api.route_spec import APPLICATION_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, ErrorClasses, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.config_routes import REVEAL_PARAMETER, encode_config_answer
+from ssod.core.durations import format_precise_timestamp
 from ssod.core.history import ChangeRecord, EntryKind, split_page
 from ssod.core.limits import MAX_BATCH_ENTRIES
 from ssod.core.namesakes import END_OF_TIME
@@ -35,7 +36,7 @@ from ssod.history.restorer import RestoredEntry
 from ssod.history.service import HistoryService
 from ssod.schemas import history as schemas
 from ssod.schemas.applications import Config
-from ssod.schemas.base import Name, format_precise_timestamp
+from ssod.schemas.base import Name
 
 _CONFIG, _MAPPING = "/v1/applications/{application}/config/{config}", "/v1/applications/{application}/mappings/{principal}"
 _CONFIG_ERRORS, _MAPPING_ERRORS = (

@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from ssod.common.ports import PeerFailed, PeerRefusedAsRevoked
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.durations import format_timestamp
 from ssod.db.database import Database
 from ssod.db.records import ServerRecord
 from ssod.db.servers import read_servers
@@ -67,7 +68,7 @@ class OfflineService(ServiceBase):
             if copy.problem() is not None:
                 self._policy.forget_copied()
             elif not self._policy.is_copied and await self._policy.reload_from_copy(is_first=True):
-                self._info(f"serving the local copy of {copy.current_at and copy.current_at.utc:%Y-%m-%dT%H:%M:%SZ}")
+                self._info(f"serving the local copy of {format_timestamp(copy.current_at.utc if copy.current_at else None)}")
 
     async def learn_withdrawals(self, *, is_restart: bool) -> None:
         """The database may be a restored one, with rights that were withdrawn while this server was off. So ask the others, unless

@@ -1,9 +1,9 @@
 """Says whether this server would work after a start without the database."""
 
+from ssod.core.durations import format_timestamp
 from ssod.local_copy.copy import LocalCopy
 from ssod.node.state import Node
 from ssod.schemas import local_copy as schemas
-from ssod.schemas.base import format_timestamp
 
 # While the database works, a copy that is older than this gets a warning (seconds).
 OLD_COPY_SECONDS = 300.0

@@ -9,6 +9,7 @@ from ssod.api.requests import MAX_ITEMS_PER_BATCH, Empty, LoadBody, MappingBody,
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.config_routes import ciphertexts_from_body
+from ssod.core.durations import format_timestamp
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.db.records import Mapping
 from ssod.errors import (
@@ -30,7 +31,7 @@ from ssod.mappings.credentials import CredentialService, DecryptedCredentials
 from ssod.mappings.service import MappingService, MappingSpec, MappingWriteResult, format_mapping_key_ids
 from ssod.mappings.tickets import TicketService
 from ssod.schemas import mappings as schemas
-from ssod.schemas.base import Deleted, format_timestamp
+from ssod.schemas.base import Deleted
 
 MAPPING_LIST_PARAMETERS = (
     QueryParameter("after", str, "Begin behind this principal."),

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from ssod.common.ports import Clock
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.state import Instant
 
 
@@ -33,7 +34,7 @@ class KeyringHolder:
     def _expiry_message(self) -> str | None:
         if self.expiry is None or self._clock.monotonic() < self.expiry.monotonic:
             return None
-        return f"the sealed cache expired at {self.expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
+        return f"the sealed cache expired at {format_timestamp(self.expiry.utc)} (sealing.cache_max_age)"
 
     def set_keyring(self, keyring: Keyring | None) -> None:
         """Replace the keyring. An expiry stays, because the new keyring may have been made from the cached one."""

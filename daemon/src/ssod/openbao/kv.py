@@ -14,6 +14,7 @@ from ssod.api.routing import route
 from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_routes import encode_config_answer
 from ssod.applications.config_writer import ConfigWriter
+from ssod.core.durations import format_timestamp
 from ssod.core.history import Version
 from ssod.core.limits import OPENBAO_AGENT_REFRESH_SECONDS
 from ssod.db.entry_writer import WriteOptions
@@ -23,7 +24,6 @@ from ssod.openbao import schemas
 from ssod.openbao.kv_engine import KvEngineRoutes
 from ssod.openbao.kv_metadata import listed_versions, version_times
 from ssod.openbao.parameters import lenient_body_decoder, openbao_answer, query_count
-from ssod.schemas.base import format_timestamp
 
 KV_VERSION_PARAMETER = QueryParameter("version", int, "The version; 0 for the newest. Only administrators can read an old one.")
 

@@ -8,6 +8,7 @@ from ssod.api.routing import route
 from ssod.applications.config_reader import ConfigReader
 from ssod.applications.config_repository import config_not_found_error
 from ssod.applications.service import ApplicationService
+from ssod.core.durations import format_timestamp
 from ssod.core.history import ABSENT_STATES, Version
 from ssod.db.clock import from_microseconds
 from ssod.errors import ApplicationNotFound, ConfigNotFound, DatabaseUnavailable, MalformedRequest, OpenBaoFeatureNotSupported
@@ -15,7 +16,6 @@ from ssod.history.service import EntryHistory, HistoryService
 from ssod.openbao import schemas
 from ssod.openbao.kv_engine import KvEngineRoutes
 from ssod.openbao.parameters import QueryFlag, openbao_answer, query_count, query_flag
-from ssod.schemas.base import format_timestamp
 
 KV_LIST_PARAMETERS = (
     QueryParameter("list", QueryFlag, "List one level, as the method LIST does."),

@@ -7,12 +7,12 @@ from ssod.api.handler import Request
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
+from ssod.core.durations import format_timestamp
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.openbao import schemas
 from ssod.openbao.app import OpenBaoRoutes
 from ssod.openbao.parameters import HttpStatusWithBody, openbao_answer, requested_status
-from ssod.schemas.base import format_timestamp
 
 # Sent instead of a token, because the connection identifies the caller.
 PLACEHOLDER_OPENBAO_TOKEN = "none-needed"  # noqa: S105

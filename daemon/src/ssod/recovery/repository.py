@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, delete, func, insert, select, update
 
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.durations import format_timestamp
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.clock import from_microseconds
@@ -25,7 +26,6 @@ from ssod.errors import RestoreRefused
 from ssod.recovery.old_versions import check_old_versions
 from ssod.recovery.renamed_history import rename_in_history
 from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.recovery import DumpContent, OldVersionReport
 
 # A function that encrypts a value again for its new place. A value can be decrypted only in the place for which it was encrypted.

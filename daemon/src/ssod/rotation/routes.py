@@ -8,6 +8,7 @@ import msgspec
 from ssod.api.handler import Request
 from ssod.api.requests import Empty, PruneBody, RenewBody, SwitchBody
 from ssod.api.routing import RouteGroup, route
+from ssod.core.durations import format_timestamp
 from ssod.core.history import EntryKind
 from ssod.errors import (
     DatabaseRolledBack,
@@ -25,7 +26,6 @@ from ssod.rotation.old_versions import OldVersionKey
 from ssod.rotation.repository import ValuePlace
 from ssod.rotation.service import RotationService
 from ssod.schemas import secret as schemas
-from ssod.schemas.base import format_timestamp
 from ssod.secret.routes import verified_backup_answer
 from ssod.servers.answers import notice_answer
 

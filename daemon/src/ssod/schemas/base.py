@@ -1,11 +1,11 @@
 """The base class of all answers, and types for their values."""
 
-from datetime import datetime
-from typing import Annotated, overload
+from typing import Annotated
 
 import msgspec
 
 from ssod.core import limits
+from ssod.core.durations import format_timestamp as format_timestamp  # noqa: PLC0414
 
 KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
 Sha256Hex = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]
@@ -44,19 +44,3 @@ class Nothing(ApiAnswer, frozen=True):
 
 class Deleted(ApiAnswer, frozen=True):
     version: int
-
-
-@overload
-def format_timestamp(moment: datetime) -> Time: ...
-@overload
-def format_timestamp(moment: None) -> None: ...
-
-
-def format_timestamp(moment: datetime | None) -> Time | None:
-    """RFC 3339, in whole seconds. `moment` must be in UTC."""
-    return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None
-
-
-def format_precise_timestamp(moment: datetime) -> Time:
-    """RFC 3339, with microseconds. `moment` must be in UTC."""
-    return f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}"

@@ -5,6 +5,7 @@ from typing import cast
 from ssod.api.handler import Request
 from ssod.api.requests import BackupBody, CompareBody, DistributeBody, Empty, RestoreBody, VerifyBody
 from ssod.api.routing import RouteGroup, route
+from ssod.core.durations import format_timestamp
 from ssod.db.records import BackupRecord, Environment
 from ssod.errors import (
     BackupDamaged,
@@ -24,7 +25,6 @@ from ssod.errors import (
 )
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import secret as schemas
-from ssod.schemas.base import format_timestamp
 from ssod.secret.backup import BackupDecryptionKey
 from ssod.secret.service import SecretService
 from ssod.servers.answers import notice_answer

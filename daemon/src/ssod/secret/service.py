@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.ledger import LEDGER_KIND_CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_ledger_records
 from ssod.core.ha.lost_changes import ledger_from_keyring, without_pruned_secrets
 from ssod.db.environment import EnvironmentRepository
@@ -27,7 +28,6 @@ from ssod.errors import (
 )
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.keyring_store import with_database_current_key
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.secret import About
 from ssod.secret import backup as backups
 from ssod.secret.backup import BackupDecryptionKey

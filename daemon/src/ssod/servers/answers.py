@@ -3,9 +3,9 @@
 from datetime import datetime
 
 from ssod.common.ports import MasterNoticeResult
+from ssod.core.durations import format_timestamp
 from ssod.db.records import Revocation, ServerRecord
 from ssod.schemas import servers as schemas
-from ssod.schemas.base import format_timestamp
 from ssod.servers.states import ServerStates
 
 

@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
 
+from ssod.core.durations import format_timestamp
 from ssod.core.snapshots import Order, SnapshotName, find_snapshots, is_rclone_path, parse_snapshot_name, series_name
 from ssod.errors import InvalidValue, SnapshotFailed
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.snapshots import FoundSnapshot, FoundSnapshots, SnapshotLoss, UnreadableSource
 from ssod.snapshots.directory import Directory
 from ssod.snapshots.file import HEAD_BYTES, About, order_by_abouts, read_heads

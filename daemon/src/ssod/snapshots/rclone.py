@@ -15,9 +15,9 @@ from typing import IO, cast
 
 import msgspec
 
+from ssod.core.durations import format_timestamp
 from ssod.core.snapshots import SnapshotName
 from ssod.errors import SnapshotFailed
-from ssod.schemas.base import format_timestamp
 from ssod.snapshots.file import HEAD_BYTES, About, read_heads
 
 # ssod tries again by itself. With --s3-no-check-bucket, rclone needs no right to create buckets, and a typing error creates none.

@@ -6,13 +6,13 @@ from contextlib import suppress
 
 from ssod.common.ports import Call
 from ssod.config import Config, SnapshotsConfig
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.state import Mastership
 from ssod.core.snapshots import find_snapshots
 from ssod.db.changes import Change
 from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, SnapshotsOff, SsodError, StaleEpoch
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rotation.progress import ReEncryptionCounter
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotReleased, SnapshotStatus
 from ssod.snapshots.copier import describe_failure
 from ssod.snapshots.find import find_in_sources

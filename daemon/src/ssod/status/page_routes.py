@@ -6,12 +6,11 @@ from ssod.api.route_spec import OPEN_TO_ANYBODY, Html
 from ssod.api.routing import RouteGroup, route
 from ssod.core.audit import AuditLine
 from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
-from ssod.core.durations import format_unix_time
+from ssod.core.durations import format_timestamp, format_unix_time
 from ssod.errors import WrongHostHeader
 from ssod.failover.pauses import TakeoverService
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.pending import describe_forgotten_changes
 from ssod.schemas.snapshots import describe_concerns
 from ssod.schemas.status import describe_copy_concerns, describe_way_back

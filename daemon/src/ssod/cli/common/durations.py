@@ -3,8 +3,7 @@
 from datetime import UTC, datetime
 
 from ssod.cli.common.errors import UsageError
-from ssod.core.durations import parse_duration, parse_iso_time
-from ssod.schemas.base import format_timestamp
+from ssod.core.durations import format_timestamp, parse_duration, parse_iso_time
 
 PAST_TIME_HELP = "Give how long ago (30m, 12h, 7d), or a time: 2026-11-23T10:00+01:00. A time without a zone is in UTC."
 

@@ -18,7 +18,7 @@ from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
 from ssod.cli.common.session import CliSession, get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.data.history_text import describe_restored
-from ssod.schemas.base import format_precise_timestamp
+from ssod.core.durations import format_precise_timestamp
 from ssod.schemas.history import RestoredApplication, RestoredEntry
 
 # A longer plan would push the question's first lines off the screen.

@@ -14,7 +14,7 @@ from ssod.cli.common.output import escape_for_terminal, print_json
 from ssod.cli.common.session import get_session
 from ssod.cli.common.tables import EMPTY_CELL_TEXT
 from ssod.cli.data.history_text import describe_change
-from ssod.schemas.base import format_precise_timestamp
+from ssod.core.durations import format_precise_timestamp
 from ssod.schemas.history import RecordedChange, RecordedChanges
 
 COLUMNS = ("time", "who", "server", "kind", "name", "version", "change")

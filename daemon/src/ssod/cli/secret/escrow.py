@@ -15,6 +15,7 @@ import msgspec
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_back_from_disk, require_unused_path, write_private_file
 from ssod.core.crypto import shares
+from ssod.core.durations import format_timestamp
 from ssod.errors import InvalidValue, SharesRefused
 from ssod.system.disk import sync_name, sync_path, temporary_path
 
@@ -60,7 +61,7 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
     except InvalidValue as refusal:
         raise UsageError(refusal.detail, next_step=refusal.next_step or "") from None
     recipient = str(identity.to_public())
-    made_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
+    made_at = format_timestamp(datetime.now(UTC))
     manifest = EscrowManifest(ESCROW_FORMAT_ID, recipient, shares.secret_fingerprint(secret), threshold, dict(holders), made_at)
     raw = msgspec.json.format(msgspec.json.encode(manifest), indent=2) + b"\n"
 

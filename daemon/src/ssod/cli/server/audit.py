@@ -25,6 +25,7 @@ from ssod.cli.common.principals import list_groups
 from ssod.cli.common.session import get_session
 from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.core.audit import AuditChainVerifier, AuditLine, AuditLogHead, audited_entry_name, parse_audit_line
+from ssod.core.durations import format_unix_time
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.status import AuditHead, Status
 
@@ -163,14 +164,10 @@ def summary(
         print_json(msgspec.json.encode(found))
         return
     for each in found.acts:
-        echo(f"{_format_seconds(each.last)}  {each.act}  {each.subject or '-'}  {each.count}")
+        echo(f"{format_unix_time(each.last)}  {each.act}  {each.subject or '-'}  {each.count}")
     for gap in found.gaps:
-        after = f"after {_format_seconds(gap.after)}, and " if gap.after else ""
-        echo(f"lines are missing {after}before {_format_seconds(gap.before)}")
-
-
-def _format_seconds(seconds: float) -> str:
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
+        after = f"after {format_unix_time(gap.after)}, and " if gap.after else ""
+        echo(f"lines are missing {after}before {format_unix_time(gap.before)}")
 
 
 def _format_audit_line(line: AuditLine) -> str:

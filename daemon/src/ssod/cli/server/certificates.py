@@ -4,6 +4,7 @@ from pathlib import Path
 
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_file_or_stdin
+from ssod.core.durations import format_timestamp
 
 DER_CERTIFICATE_PREFIX = b"\x30\x82"  # every certificate in DER begins with these bytes; one in PEM is text
 
@@ -25,5 +26,5 @@ def read_certificate_to_revoke(file: Path) -> tuple[str, dict[str, str]]:
     return public_key_hash(certificate), {
         "name": name,
         "serial": certificate_serial_hex(certificate),
-        "expires_at": f"{certificate.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}",
+        "expires_at": format_timestamp(certificate.not_valid_after_utc),
     }

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.core.alerts.kinds import ALERT_KINDS, ALERT_SNAPSHOTS_OVERDUE, ALERT_VALUE_EXPIRES, SentAlert
+from ssod.core.durations import format_precise_timestamp
 
 ALERT_RECEIVER_NAME = "ssod"
 
@@ -84,19 +85,21 @@ def encode_alertmanager_message(alert_event: AlertEvent, origin: AlertSource) ->
         "summary": kind.summary.format(environment=origin.environment, value=alert_event.value, **subject),
     }
     status = "firing" if alert_event.ended_at is None else "resolved"
-    ends_at = _format_alert_time(alert_event.ended_at) if alert_event.ended_at is not None else _ALERTMANAGER_ZERO_TIME
+    ends_at = format_precise_timestamp(alert_event.ended_at) if alert_event.ended_at is not None else _ALERTMANAGER_ZERO_TIME
     url = f"https://{origin.address}"
     alert = AlertmanagerAlert(
-        status, labels, annotations, _format_alert_time(alert_event.began_at), ends_at, f"{url}/metrics", alert_fingerprint(labels)
+        status,
+        labels,
+        annotations,
+        format_precise_timestamp(alert_event.began_at),
+        ends_at,
+        f"{url}/metrics",
+        alert_fingerprint(labels),
     )
     key = "{}:{" + ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group.items()) + "}"
     return msgspec.json.encode(
         AlertmanagerMessage(ALERT_RECEIVER_NAME, status, [alert], group, labels, annotations, url, "4", key, 0)
     )
-
-
-def _format_alert_time(moment: datetime) -> str:
-    return moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 def alert_fingerprint(labels: dict[str, str]) -> str:

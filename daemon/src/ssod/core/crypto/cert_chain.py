@@ -7,6 +7,8 @@ from typing import NamedTuple
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
+from ssod.core.durations import format_timestamp
+
 
 class CertificateExpiry(NamedTuple):
     """The earliest time at which a certificate of a chain expires. If this certificate is a CA, `ca_name` is its name. If it is
@@ -106,7 +108,7 @@ def certificate_dates_problem(chain: CertificateChain, now: datetime) -> str | N
             "its certificate" if each is chain.certificates[0] else f"the CA {certificate_display_name(each)} of its certificate"
         )
         if now > each.not_valid_after_utc:
-            return f"{whose} expired at {each.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"
+            return f"{whose} expired at {format_timestamp(each.not_valid_after_utc)}"
         if now < each.not_valid_before_utc:
-            return f"{whose} is not valid before {each.not_valid_before_utc:%Y-%m-%dT%H:%M:%SZ}: check the clock"
+            return f"{whose} is not valid before {format_timestamp(each.not_valid_before_utc)}: check the clock"
     return None

@@ -4,8 +4,8 @@ from datetime import UTC, datetime, timedelta
 
 import msgspec
 
+from ssod.core.durations import format_unix_time
 from ssod.core.ha.state import Instant
-from ssod.core.ha.takeover import format_unix_seconds
 
 # If the clock goes back by less than this, that is a normal correction (seconds).
 MAX_CLOCK_SETBACK_SECONDS = 60.0
@@ -45,11 +45,11 @@ def require_cache_seconds_left(confirmed: KeyringConfirmation, max_age: float, n
     """
     clock = now.utc.timestamp()
     if clock < confirmed.seen - MAX_CLOCK_SETBACK_SECONDS:
-        times = f"this host's clock says {format_unix_seconds(clock)}, and it was {format_unix_seconds(confirmed.seen)} already"
+        times = f"this host's clock says {format_unix_time(clock)}, and it was {format_unix_time(confirmed.seen)} already"
         raise SealedCacheExpired(f"{times}, so the age of the sealed cache is unknown; set the clock")
     left = max_age - max(clock - confirmed.at, confirmed.age)
     if left <= 0:
-        at = format_unix_seconds(confirmed.at)
+        at = format_unix_time(confirmed.at)
         raise SealedCacheExpired(
             f"the master last confirmed the sealed cache at {at}, and sealing.cache_max_age is {max_age:.0f} s"
         )

@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 
 from ssod.core.audit import AuditProblem
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.hints import (
     HINT_ADD_SERVER_AGAIN,
     HINT_RENEW_CA,
@@ -49,7 +50,7 @@ def describe_lost_master(state: ServerHaState, now: Instant) -> str:
     if state.master == state.server:
         return f"the master is this server, but it does not act ({state.database_error or state.reason})"
     seconds = max(0, round(now.monotonic - state.since.monotonic))
-    return f"master {state.master} not seen for {seconds} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
+    return f"master {state.master} not seen for {seconds} s, since {format_timestamp(state.since.utc)} ({state.reason})"
 
 
 def attachment_changed_at(state: ServerHaState, now: Instant, silent_since: float | None = None) -> Instant:
@@ -127,7 +128,7 @@ def certificate_expiry_warning(expires: datetime | None, now: Instant, authority
         return None
     when = f"expires in {left} days" if left >= 0 else "HAS EXPIRED"
     which = "its certificate" if authority is None else f"the CA {authority} of its certificate"
-    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {HINT_RENEW_CERTIFICATE if authority is None else HINT_RENEW_CA}"
+    return f"{which} {when} ({format_timestamp(expires)}): {HINT_RENEW_CERTIFICATE if authority is None else HINT_RENEW_CA}"
 
 
 def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
@@ -152,7 +153,7 @@ def days_until_expiry(expires: datetime, now: Instant) -> int:
 
 
 def server_removed_message(since: datetime) -> str:
-    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {HINT_ADD_SERVER_AGAIN}"
+    return f"REMOVED: this server's certificate has been revoked since {format_timestamp(since)}; {HINT_ADD_SERVER_AGAIN}"
 
 
 def revoked_by_database_message(state: ServerHaState) -> str | None:
@@ -199,5 +200,5 @@ def health_summary(
         return f"{state.attachment}: {who}, epoch {state.epoch}; {why}"
     if isinstance(refusal, MastershipUnconfirmed):
         return f"detached: {refusal.detail}; decrypting from cache, refusing to encrypt"
-    cache = f"the sealed cache until {until:%Y-%m-%dT%H:%M:%SZ}" if until is not None else "cache"
+    cache = f"the sealed cache until {format_timestamp(until)}" if until is not None else "cache"
     return f"detached: {describe_lost_master(state, now)}; decrypting from {cache}, refusing to encrypt"

@@ -14,6 +14,7 @@ import msgspec
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.durations import format_precise_timestamp
 from ssod.core.rights import Withdrawal, merge_withdrawals
 from ssod.errors import Rejected
 
@@ -132,7 +133,7 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
 
 
 def format_ledger_time(moment: datetime) -> str:
-    return f"{moment.astimezone(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
+    return format_precise_timestamp(moment.astimezone(UTC))
 
 
 def cancel_revocation_record(revocation: LedgerRevocation) -> LedgerRecord:

@@ -5,9 +5,9 @@ then waits until the earlier master can no longer act (core/ha/state.py).
 """
 
 from collections.abc import Iterable
-from datetime import UTC, datetime
 from typing import NamedTuple
 
+from ssod.core.durations import format_unix_time
 from ssod.core.ha.lease import MasterLeaseHolder
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, is_from_before_restore
@@ -73,7 +73,7 @@ class Takeover(NamedTuple):
             if self.seconds_without_master is None
             else f"; it acted {self.seconds_without_master:.1f} s after {self.earlier} was last heard of"
         )
-        return f"{self.server} took over from {self.earlier} at {format_unix_seconds(self.at)}, as {self.reason}{took}"
+        return f"{self.server} took over from {self.earlier} at {format_unix_time(self.at)}, as {self.reason}{took}"
 
 
 class TakeoverState(NamedTuple):
@@ -154,10 +154,6 @@ class MasterSilenceTimer:
         self._last_confirmation = None
 
 
-def format_unix_seconds(seconds: float) -> str:
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
-
-
 def has_master_stopped_cleanly(holder: MasterLeaseHolder) -> bool:
     """Whether the master stopped in good order. False if no ssod has recorded itself as the holder."""
     return holder.confirmed_at is None and holder.id is not None
@@ -180,9 +176,9 @@ def active_takeover_pauses(pauses: Iterable[Pause], now: float) -> tuple[Pause, 
 
 
 def describe_takeover_pause(pause: Pause) -> str:
-    until = f"until {format_unix_seconds(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
+    until = f"until {format_unix_time(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
     reason = f" ({pause.reason})" if pause.reason else ""
-    return f"takeovers are paused {until}, by {pause.by} since {format_unix_seconds(pause.since)}{reason}"
+    return f"takeovers are paused {until}, by {pause.by} since {format_unix_time(pause.since)}{reason}"
 
 
 def global_takeover_blockers(state: TakeoverState) -> list[str]:
