@@ -159,6 +159,15 @@ def test_plugins_never_import_the_daemon() -> None:
         assert name.split(".")[0] in sys.stdlib_module_names or ".".join(name.split(".")[:3]) in shared, name
 
 
+def test_files_that_plugins_link_to_import_only_the_standard_library() -> None:
+    """Ansible imports such a file under another name, and copies it alone to hosts without ssod."""
+    targets = [path.resolve() for path in PLUGINS.rglob("*.py") if path.is_symlink()]
+    assert targets
+    for path in targets:
+        assert path.is_relative_to(SOURCE.resolve()), path
+        assert {name.split(".")[0] for name in imports(path)} <= sys.stdlib_module_names, path
+
+
 def test_cli_imports_no_internals_of_the_daemon() -> None:
     """ssoctl is a client. It imports no services, HTTP code, sealing or keyring of the daemon. From `system`, it takes only the
     protection of its own memory, the syncing of files, and a temporary directory.

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-import ast
-from pathlib import Path
-
 import pytest
 import yaml
 
-from ssod.core import text
 from ssod.core.text import (
     NotText,
     decode_file,
@@ -21,7 +17,6 @@ from ssod.core.text import (
     split_principals,
 )
 
-MODULES = Path(__file__).parents[3] / "plugins" / "module_utils" / "_text.py"
 TYPED = "# Zoë\nfirst\n"
 
 
@@ -114,9 +109,3 @@ def test_identity_is_found_beside_other_words_of_age_keygen() -> None:
 def test_identity_is_found_as_people_copy_it(written: str) -> None:
     for key in ("AGE-SECRET-KEY-1X", "age-secret-key-1x"):
         assert find_identities(written.format(key).encode()) == ["AGE-SECRET-KEY-1X"]
-
-
-def test_ansible_modules_have_the_same_code_for_text() -> None:
-    """The modules run without ssod, so they have a copy of the code."""
-    ours, theirs = (ast.parse(path.read_text("utf-8")).body[1:] for path in (Path(text.__file__), MODULES))
-    assert [ast.dump(node) for node in ours] == [ast.dump(node) for node in theirs]

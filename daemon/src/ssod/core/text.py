@@ -1,5 +1,6 @@
-"""Decodes text files that people have saved, whatever encoding their editor used. The Ansible modules have a copy of this code in
-_text.py.
+"""Decodes text files that people have saved, whatever encoding their editor used.
+
+plugins/module_utils/_text.py is a link to this file. So it must work with Python 3.9, and import only the standard library.
 
 Error messages name the line and how to correct it. They never quote the text.
 """
@@ -21,6 +22,7 @@ BYTE_ORDER_MARKS = (
 IDENTITY_PREFIX = "AGE-SECRET-KEY-"
 # An age identity (a private key), in upper or lower case.
 _IDENTITY = re.compile(rf"\b{IDENTITY_PREFIX}[0-9A-Z-]+", re.ASCII | re.IGNORECASE)
+# The first bytes of a file that ansible-vault has encrypted.
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
 
 
