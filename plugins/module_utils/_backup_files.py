@@ -4,14 +4,14 @@
 
 # Note that this module util is **PRIVATE** to the collection. It can change at any time.
 
-"""Keeps an older backup of the master secret from being overwritten. `ssoctl secret backup` has the same rules (ssod/core/backups.py)."""
+"""Keeps an older backup of the master secret from being overwritten."""
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._backups import kept_backup_name, may_overwrite_backup, parse_description
 from ansible_collections.holdfast.sso.plugins.module_utils._files import StagedFile, read_file_if_exists, sha256_hex
 
 ABOUT_SUFFIX = ".about.json"
@@ -19,13 +19,7 @@ ABOUT_SUFFIX = ".about.json"
 
 def read_description(path: str) -> dict[str, t.Any]:
     """The description beside the backup at `path`. Empty if it is missing or damaged."""
-    try:
-        about = json.loads(read_file_if_exists(path + ABOUT_SUFFIX) or b"{}")
-    except ValueError:
-        return {}
-    if not isinstance(about, dict) or not isinstance(about.get("key_ids"), list):
-        return {}
-    return about if all(isinstance(each, str) for each in about["key_ids"]) else {}
+    return parse_description(read_file_if_exists(path + ABOUT_SUFFIX) or b"")
 
 
 def name_to_keep(path: str, environment: str | None = None, expendable: t.Collection[str] = ()) -> str | None:
@@ -35,11 +29,8 @@ def name_to_keep(path: str, environment: str | None = None, expendable: t.Collec
     content = read_file_if_exists(path)
     if not content:
         return None
-    sha256, about = sha256_hex(content) or "", read_description(path)
-    if (about.get("sha256"), about.get("environment_id")) == (sha256, environment) and about["key_ids"] and set(about["key_ids"]) <= set(expendable):
-        return None
-    stem = path[: -len(".age")] if path.endswith(".age") else path
-    return f"{stem}.kept-{sha256[:16]}.age"
+    sha256, description = sha256_hex(content) or "", read_file_if_exists(path + ABOUT_SUFFIX) or b""
+    return None if may_overwrite_backup(sha256, description, environment, expendable) else kept_backup_name(path, sha256)
 
 
 def keep_backup(path: str, kept: str, new_sha256: str) -> None:

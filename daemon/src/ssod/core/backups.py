@@ -1,11 +1,13 @@
-"""Decides which file a recorded backup names, and which files a new backup may overwrite."""
+"""Decides which file a recorded backup names, and which files a new backup may overwrite.
 
+plugins/module_utils/_backups.py is a link to this file. So it must work with Python 3.9, and import only the standard library.
+"""
+
+from __future__ import annotations
+
+import json
 from collections.abc import Collection
-from typing import Literal
-
-import msgspec
-
-from ssod.errors import MSGSPEC_DECODE_ERRORS
+from typing import Any, Literal
 
 # What a server knows about the file of the recorded backup. "unreadable": it may not look, or the disk does not answer.
 BackupFileState = Literal["intact", "different", "missing", "unreadable"]
@@ -18,12 +20,6 @@ OLD_SNAPSHOT_KEY_WARNING = (
 
 # systemd gives ssod its own, empty ones.
 _PRIVATE_DIRECTORIES = ("/tmp/", "/var/tmp/")  # noqa: S108  only compared
-
-
-class _Description(msgspec.Struct):
-    environment_id: str
-    key_ids: list[str]
-    sha256: str
 
 
 def is_backup_file_lost(state: str | None) -> bool:
@@ -49,17 +45,25 @@ def state_of_absent_file(path: str, *, has_directory: bool) -> BackupFileState |
     return "unreadable" if is_hidden else "missing"
 
 
-def may_overwrite_backup(sha256: str, description: bytes, environment: str, expendable: Collection[str]) -> bool:
+def parse_description(content: bytes) -> dict[str, Any]:
+    """Parse the FILE.about.json of a backup. The result is empty if the file is damaged."""
+    try:
+        about = json.loads(content)
+    except (ValueError, RecursionError):
+        return {}
+    if not isinstance(about, dict) or not isinstance(about.get("key_ids"), list):
+        return {}
+    return about if all(isinstance(each, str) for each in about["key_ids"]) else {}
+
+
+def may_overwrite_backup(sha256: str, description: bytes, environment: str | None, expendable: Collection[str]) -> bool:
     """Whether the file with this checksum and this FILE.about.json certainly has only `expendable` secrets: those of the new
     backup, and the pruned ones.
     """
-    try:
-        about = msgspec.json.decode(description, type=_Description)
-    except MSGSPEC_DECODE_ERRORS:
+    about = parse_description(description)
+    if (about.get("sha256"), about.get("environment_id")) != (sha256, environment):
         return False
-    return (
-        (about.sha256, about.environment_id) == (sha256, environment) and bool(about.key_ids) and {*about.key_ids} <= {*expendable}
-    )
+    return bool(about["key_ids"]) and set(about["key_ids"]) <= set(expendable)
 
 
 def kept_backup_name(name: str, sha256: str) -> str:
