@@ -13,13 +13,12 @@ import os
 import re
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._durations import parse_duration
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups
 
 MIN_PYTHON = (3, 11)
 MAX_OFFLINE_SECONDS = 3650 * 86400
 MAX_CACHE_SECONDS = 90 * 86400
-_SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
-_DURATION = re.compile(r"([0-9]+)([smhd]?)")
 _HOST_AND_PORT = re.compile(r"(?:\[[0-9A-Fa-f:.]+\]|[^:\s]+):(?P<port>[1-9][0-9]{0,4})")
 _LOOPBACK_AND_PORT = re.compile(r"(?:127[.][0-9.]+|\[::1\]):(?P<port>[1-9][0-9]{0,4})")
 _LOOPBACK = re.compile(r"127[.]|localhost(:|$)|\[?::1(\]|$)")
@@ -56,11 +55,19 @@ class ServerSettings:
 
 
 def duration_seconds(duration: str | int) -> int:
-    """Convert a time such as `8h`. Raises ValueError."""
-    match = _DURATION.fullmatch(str(duration))
-    if not match:
+    """Convert a time such as `8h`, or a number of seconds. Raises ValueError, OverflowError."""
+    text = str(duration)
+    parsed = parse_duration(f"{text}s" if text.isdecimal() else text)
+    if parsed is None or not text.isascii():
         raise ValueError(f"{duration} is no time such as 90s, 8h or 2d")
-    return int(match[1]) * _SECONDS[match[2]]
+    return int(parsed.total_seconds())
+
+
+def _is_duration_up_to(duration: str | int, max_seconds: int) -> bool:
+    try:
+        return duration_seconds(duration) <= max_seconds
+    except ValueError, OverflowError:
+        return False
 
 
 def server_errors(settings: ServerSettings) -> list[str]:
@@ -141,9 +148,9 @@ def _feature_errors(settings: ServerSettings) -> t.Iterator[str]:
         )
     if settings.sealing_provider == "pkcs11" and not (os.path.isabs(str(settings.token_module or "")) and settings.token_label):
         yield "sso_sealing_provider is pkcs11: name the token's library in sso_sealing_token_module, and its label in sso_sealing_token_label"
-    if not _DURATION.fullmatch(str(settings.cache_max_age)) or duration_seconds(settings.cache_max_age) > MAX_CACHE_SECONDS:
+    if not _is_duration_up_to(settings.cache_max_age, MAX_CACHE_SECONDS):
         yield f"sso_sealed_cache_max_age is {settings.cache_max_age}: write 0 or a time of up to 90 days, such as 8h or 2d"
-    if not _DURATION.fullmatch(str(settings.offline_max_age)) or duration_seconds(settings.offline_max_age) > MAX_OFFLINE_SECONDS:
+    if not _is_duration_up_to(settings.offline_max_age, MAX_OFFLINE_SECONDS):
         yield f"sso_offline_max_age is {settings.offline_max_age}: write 0 or a time of up to 3650 days, such as 12h or 30d"
     if settings.rclone_config and not os.path.isfile(settings.rclone_config):
         yield (
