@@ -17,7 +17,15 @@ import time
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodUnreachable, parse_ssod_response
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.answers import Answer, Position, PositionLog, judge_answer
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.positions import PositionLog
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.rank import (
+    OUTDATED_NEXT_STEP,
+    SEARCH_PAUSE_SECONDS,
+    SEARCH_SECONDS,
+    Position,
+    Verdict,
+    judge_answer,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Address, Endpoint, FailureLog
 
 # A server without power refuses nothing, so this is what it costs (seconds).
@@ -25,10 +33,10 @@ QUICK_CONNECT_TIMEOUT = 1.0
 # If no server has answered, those that ran into the first limit get this one. The network or this control node may just be slow.
 PATIENT_CONNECT_TIMEOUT = 5.0
 ANSWER_TIMEOUT = 15.0
-# After an answer without the database, ask the other servers for this long in total, and each one at most this long (seconds).
-SEARCH_SECONDS, SEARCH_ATTEMPT_SECONDS = 2.0, 1.0
-# A server that has failed is left out for the first time, and then gets only the second (seconds). So a play waits long only once.
-SEARCH_PAUSE_SECONDS, RETRY_ATTEMPT_SECONDS = 5.0, 0.3
+# In the search for a server with its database, ask each one at most this long (seconds).
+SEARCH_ATTEMPT_SECONDS = 1.0
+# A server that has failed is left out for SEARCH_PAUSE_SECONDS, and then gets only this long (seconds). So a play waits long only once.
+RETRY_ATTEMPT_SECONDS = 0.3
 
 # The lookups of a task share a connection. The key has the process id, because a worker must not use the connection of its parent.
 _connections: dict[tuple[int, ssl.SSLContext, Address], http.client.HTTPConnection] = {}
@@ -36,6 +44,12 @@ _connections: dict[tuple[int, ssl.SSLContext, Address], http.client.HTTPConnecti
 
 class _ConnectTimeout(OSError):
     pass
+
+
+class _Answer(t.NamedTuple):
+    endpoint: Endpoint
+    content: bytes
+    verdict: Verdict
 
 
 class RemoteReader(SsodClient):
@@ -55,18 +69,17 @@ class RemoteReader(SsodClient):
         path = target.partition("?")[0]
         key = " ".join([path, *sorted(each.label for each in self._endpoints)])  # a play may read from several environments
         seen, problems = self._positions.read(key), dict[Address, Exception]()
-        answers: dict[Address, tuple[Endpoint, Answer]] = {}
+        answers: dict[Address, _Answer] = {}
         for connect_timeout in (QUICK_CONNECT_TIMEOUT, PATIENT_CONNECT_TIMEOUT):
             if (answer := self._ask_all(target, seen, connect_timeout, answers, problems)) is not None:
-                if answer.position is not None:
-                    self._positions.advance(key, answer.position)
-                return answer.status, answer.content
+                if answer.verdict.position is not None:
+                    self._positions.advance(key, answer.verdict.position)
+                return answer.verdict.status, answer.content
         if answers:
             raise SsodError(
                 "outdated",
                 f"this run has got a newer value of {path.removeprefix('/v1/applications/').replace('/config/', '/')} than any server that answers has now",
-                "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`."
-                " If its --dry-run does not list this value, store the value again first",
+                OUTDATED_NEXT_STEP,
             )
         raise SsodUnreachable(
             "ssod-unreachable",
@@ -76,8 +89,8 @@ class RemoteReader(SsodClient):
         )
 
     def _ask_all(
-        self, target: str, seen: Position | None, connect_timeout: float, answers: dict[Address, tuple[Endpoint, Answer]], problems: dict[Address, Exception]
-    ) -> Answer | None:
+        self, target: str, seen: Position | None, connect_timeout: float, answers: dict[Address, _Answer], problems: dict[Address, Exception]
+    ) -> _Answer | None:
         """The first final answer, or else the best one that is not outdated. Adds to `answers` and `problems`."""
         tried = {*answers, *(address for address, problem in problems.items() if not isinstance(problem, _ConnectTimeout))}
         search_ends_at = None
@@ -99,18 +112,18 @@ class RemoteReader(SsodClient):
                 except (OSError, http.client.HTTPException, SsodError) as error:
                     problems[address] = error
                 else:
-                    is_provisional, is_after_refusal = "holdfast-provisional" in response.headers, any(each.status == 409 for _unused, each in answers.values())
-                    answer = judge_answer(response.status, content, seen, is_provisional=is_provisional, is_after_refusal=is_after_refusal)
-                    if answer.is_final:
-                        for earlier, _answer in answers.values():
-                            self._failures.record(earlier)
-                        return answer
-                    answers[address] = endpoint, answer
-                    if search_ends_at is None and not answer.is_outdated:
+                    is_provisional, earlier = "holdfast-provisional" in response.headers, [each.verdict for each in answers.values()]
+                    verdict = judge_answer(response.status, content, seen, may_be_config=True, is_provisional=is_provisional, earlier=earlier)
+                    if verdict.is_final:
+                        for each in answers.values():
+                            self._failures.record(each.endpoint)
+                        return _Answer(endpoint, content, verdict)
+                    answers[address] = _Answer(endpoint, content, verdict)
+                    if search_ends_at is None and not verdict.is_outdated:
                         search_ends_at = time.monotonic() + SEARCH_SECONDS
                     continue
             self._failures.record(endpoint)
-        return max((answer for _endpoint, answer in answers.values() if not answer.is_outdated), key=lambda each: each.worth, default=None)
+        return max((each for each in answers.values() if not each.verdict.is_outdated), key=lambda each: each.verdict.worth, default=None)
 
     def _ask(self, address: Address, target: str, connect_timeout: float, answer_timeout: float) -> tuple[http.client.HTTPResponse, bytes]:
         key, found = (os.getpid(), self._context, address), None

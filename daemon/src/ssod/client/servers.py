@@ -7,23 +7,20 @@ import re
 import threading
 import time
 from collections.abc import Iterable
-from contextlib import suppress
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from .errors import Detached, NoKeyring, Outdated, Problem, Unreachable, problem_in
+from .errors import Detached, NoKeyring, Outdated, Unreachable, problem_in
 from .exchange import Request, Response
-from .rank import Position, advance, is_older
+from .rank import OUTDATED_NEXT_STEP, SEARCH_PAUSE_SECONDS, SEARCH_SECONDS, Position, Verdict, advance, is_older, judge_answer
 
 Address = tuple[str, int]
 
 DEFAULT_PORT = 7443
 # While other servers are left, wait only this long for a connection (seconds).
 FAILOVER_CONNECT_TIMEOUT = 2.0
-# After an answer without the database, ask the other servers for this long in total, and each one at least this long (seconds).
-SEARCH_SECONDS, MIN_SEARCH_SECONDS = 2.0, 0.5
-# If none of them had the database, take such answers at once for this long (seconds).
-SEARCH_PAUSE_SECONDS = 5.0
+# In the search for a server with its database, ask each one at least this long (seconds).
+MIN_SEARCH_SECONDS = 0.5
 # A client remembers the position of this many configurations.
 MAX_POSITIONS = 10_000
 
@@ -69,19 +66,9 @@ class ReaderMemory:
 
 
 class _Answer(NamedTuple):
-    """`position` is None unless it has a configuration."""
-
     address: Address | None
     response: Response
-    position: Position | None
-    is_provisional: bool
-    is_outdated: bool
-
-    @property
-    def worth(self) -> tuple[object, ...]:
-        """Of the answers that are not final, the best one is the newest value."""
-        position = self.position or Position(0)
-        return not self.is_outdated, self.response.status < 400, position.rank or (0, 0), position.version
+    verdict: Verdict
 
 
 class Failover:
@@ -128,7 +115,7 @@ class Failover:
         """
         if isinstance(outcome, Response) and outcome.status != 503:
             answer = self._judge(outcome)
-            if not (answer.is_provisional or answer.is_outdated):
+            if answer.verdict.is_final:
                 return self._accept(answer)
             self._answers.append(answer)
         else:
@@ -136,38 +123,33 @@ class Failover:
         return self._search() if self._answers else self._fail_over(outcome)
 
     def _judge(self, response: Response) -> _Answer:
-        seen = self._seen
-        position, is_cached = seen if response.status == 304 else None, False
-        is_provisional = "holdfast-provisional" in response.headers
-        if response.status == 200 and (self._path or b'"cached_at":"' in response.body):
-            with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):  # the caller reports this
-                document = json.loads(response.body)
-                is_cached = document.get("cached_at") is not None
-                # With a rank and no header, the server has its database, and a newer value that the database has lost.
-                is_provisional = is_provisional or (is_cached and document.get("rank") is None)
-                position = Position.of(document) if self._path else None
-        elif response.status == 409 and self._path:  # another server may have the value that the database has lost
-            error = problem_in(response.status, response.body)
-            is_provisional = is_provisional or (isinstance(error, Problem) and error.problem == "row-not-trusted")
-        is_doubtful = is_cached or any(each.response.status == 409 for each in self._answers)
-        is_outdated = position is not None and is_older(position, seen, is_cached=is_doubtful)
-        return _Answer(self.address, response, position, is_provisional and self.request.repeatable, is_outdated)
+        # Other bodies can be large, and change nothing in the verdict.
+        is_relevant = self._path or (response.status == 200 and b'"cached_at":"' in response.body)
+        verdict = judge_answer(
+            response.status,
+            response.body if is_relevant else b"",
+            self._seen,
+            may_be_config=bool(self._path),
+            is_provisional="holdfast-provisional" in response.headers,
+            earlier=(each.verdict for each in self._answers),
+        )
+        return _Answer(self.address, response, verdict if self.request.repeatable else verdict._replace(is_provisional=False))
 
     def _accept(self, answer: _Answer) -> Response:
         self.address = answer.address
-        if answer.is_outdated:
+        if answer.verdict.is_outdated:
             return _outdated_response(self._path)
-        if answer.position is not None:
-            self._memory.accept(self._path, answer.position)
+        if answer.verdict.position is not None:
+            self._memory.accept(self._path, answer.verdict.position)
         return answer.response
 
     def _search(self) -> Response | None:
-        now, best = time.monotonic(), max(self._answers, key=lambda each: each.worth)
-        if not best.is_outdated and not self._search_ends_at:
+        now, best = time.monotonic(), max(self._answers, key=lambda each: each.verdict.worth)
+        if not best.verdict.is_outdated and not self._search_ends_at:
             if now < self._memory.next_search_at:
                 return self._accept(best)
             self._search_ends_at = now + SEARCH_SECONDS
-        if self._left and (best.is_outdated or now < self._search_ends_at):
+        if self._left and (best.verdict.is_outdated or now < self._search_ends_at):
             self.address, self.request = self._left.pop(0), self.request.without_wait()
             return None
         self._memory.next_search_at = now + SEARCH_PAUSE_SECONDS
@@ -214,8 +196,7 @@ def _outdated_response(path: str) -> Response:
         "title": "the servers have only an older value",
         "status": 503,
         "detail": f"this reader has got a newer value of {application}/{name} than any server that answers has now",
-        "next": "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`."
-        " If its --dry-run does not list this value, store the value again first",
+        "next": OUTDATED_NEXT_STEP,
     }
     return Response(503, {}, json.dumps(document).encode())
 

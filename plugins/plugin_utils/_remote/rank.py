@@ -1,0 +1,1 @@
+../../../daemon/src/ssod/client/rank.py
