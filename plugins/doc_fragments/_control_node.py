@@ -8,6 +8,8 @@
 
 from __future__ import annotations
 
+from ansible_collections.holdfast.sso.plugins.doc_fragments import _attributes
+
 
 class ModuleDocFragment:
     """Where these actions run, and their attributes."""
@@ -22,34 +24,4 @@ notes:
     written encrypted.
 """
 
-    ATTRIBUTES = r"""
-options: {}
-attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
-  diff_mode:
-    description: Shows what changed in diff mode.
-    support: none
-  idempotent:
-    description: A second run with the same options changes nothing.
-    support: full
-"""
-
-    INFO_ATTRIBUTES = r"""
-options: {}
-attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
-    details:
-      - It only reads.
-  diff_mode:
-    description: Shows what changed in diff mode.
-    support: N/A
-    details:
-      - It only reads.
-  idempotent:
-    description: A second run with the same options changes nothing.
-    support: full
-"""
+    ATTRIBUTES = _attributes.ModuleDocFragment.DOCUMENTATION

@@ -24,7 +24,7 @@ options:
     type: str
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 notes:
   - The task always runs on the control node, even if its play is for other hosts.
 """

@@ -28,7 +28,7 @@ options:
     type: dict
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

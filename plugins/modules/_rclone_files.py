@@ -25,7 +25,7 @@ options:
     required: true
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

@@ -40,7 +40,7 @@ options:
     default: false
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

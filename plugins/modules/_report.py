@@ -31,7 +31,7 @@ options:
     type: str
     default: failed
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

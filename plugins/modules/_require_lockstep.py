@@ -23,7 +23,7 @@ options:
     type: bool
     default: false
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

@@ -23,7 +23,7 @@ options:
     choices: [started, restarted]
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

@@ -34,7 +34,7 @@ options:
     type: str
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

@@ -111,7 +111,7 @@ options:
     elements: dict
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 seealso:
   - module: holdfast.sso.control_node
 """

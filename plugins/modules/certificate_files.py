@@ -57,20 +57,8 @@ options:
     default: [serverAuth, clientAuth]
 requirements:
   - I(cryptography)
-attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
-    details:
-      - It only reads.
-  diff_mode:
-    description: Shows what changed in diff mode.
-    support: N/A
-    details:
-      - It only reads.
-  idempotent:
-    description: A second run with the same options changes nothing.
-    support: full
+extends_documentation_fragment:
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

@@ -66,17 +66,14 @@ options:
     default: 60
 requirements:
   - Pacemaker's command-line tools (Debian's C(pacemaker-cli-utils)), and a running cluster that has a quorum.
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 attributes:
   check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
     details:
       - Check mode also refuses what Pacemaker's schema would refuse.
   diff_mode:
     description: In diff mode, the task shows what changed. Secrets of fence devices are masked.
-    support: full
-  idempotent:
-    description: A second run with the same options changes nothing.
     support: full
 """
 

@@ -167,7 +167,7 @@ options:
     version_added: 0.5.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 seealso:
   - module: holdfast.sso.ca
 """

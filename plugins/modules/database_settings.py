@@ -52,16 +52,8 @@ options:
     type: str
     choices: [compared, loaded]
     default: compared
-attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
-  diff_mode:
-    description: Shows what changed in diff mode.
-    support: none
-  idempotent:
-    description: A second run with the same options changes nothing.
-    support: full
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

@@ -73,16 +73,8 @@ options:
         description: This server loses its login. Any other server that O(expected.blocks) lacks keeps its login while it is enrolled.
         type: str
         version_added: 0.4.0
-attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
-  diff_mode:
-    description: Shows what changed in diff mode.
-    support: none
-  idempotent:
-    description: A second run with the same options changes nothing.
-    support: full
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 """
 
 EXAMPLES = r"""

@@ -81,17 +81,14 @@ options:
     type: str
     choices: [present, absent]
     default: present
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 attributes:
   check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
     details:
       - A missing owner, unit, program or right only causes a warning, because an earlier task may add it.
   diff_mode:
     description: Shows the settings and the template with its placeholders, and no value.
-    support: full
-  idempotent:
-    description: A second run with the same options changes nothing.
     support: full
 seealso:
   - module: holdfast.sso.application

@@ -28,7 +28,7 @@ options:
     type: path
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 notes:
   - The task always runs on the control node, even if its play is for other hosts.
 """

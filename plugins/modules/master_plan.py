@@ -104,7 +104,7 @@ options:
     description: The Unix user who asks C(ssod).
     type: str
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

@@ -104,43 +104,8 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-secret:
-  description: The master secret. Only key ids are returned.
-  returned: success
-  type: dict
-  contains:
-    state:
-      description: V(present), or V(absent) if there is none.
-      type: str
-    environment_id:
-      description: The id of this environment.
-      type: str
-    current_key_id:
-      description: The key id of the current secret. V(none) in check mode if the secret would be generated.
-      type: str
-    epoch:
-      description: A number that rises with each change of the master.
-      type: int
-    generated_at:
-      description: When the current secret was generated.
-      type: str
-    keyring:
-      description: Every key of the keyring, with its key id, its state and its creation time.
-      type: list
-      elements: dict
-    held_key_ids:
-      description: The key ids that this server has in memory.
-      type: list
-      elements: str
-    sealed_key_id:
-      description: The current key id of the sealed copy on this server's disk.
-      type: str
-    next_key_id:
-      description: The key id of the next secret during a rotation. V(none) if no rotation is being prepared.
-      type: str
-    backup:
-      description: The last verified backup. V(none) if there is none.
-      type: dict
+extends_documentation_fragment:
+  - holdfast.sso._results.keyring
 rotation:
   description: The progress of the rotation.
   returned: with all states but V(present)

@@ -74,38 +74,8 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-master:
-  description: The master, as this server sees it. In check mode, as it would be after the change.
-  returned: success
-  type: dict
-  contains:
-    state:
-      description: V(active) or V(inactive), for this server.
-      type: str
-    this_server:
-      description: The name of the server on the managed host.
-      type: str
-    master:
-      description: The name of the master. V(none) if there is none.
-      type: str
-    epoch:
-      description: A number that rises with each change of the master.
-      type: int
-    mastership:
-      description: V(active) or V(passive), for this server. V(unconfirmed) if it is the master, but could not confirm this in the database.
-      type: str
-    managed_by:
-      description: Who decides which server is the master, V(operator) or V(cluster).
-      type: str
-    promotion:
-      description: V(automatic) if a standby takes over from a lost master by itself, or else V(manual).
-      type: str
-    may_become_master:
-      description: Whether this server is a standby or the master.
-      type: bool
-    sentence:
-      description: The state of this server in one sentence.
-      type: str
+extends_documentation_fragment:
+  - holdfast.sso._results.master
 """
 
 import typing as t

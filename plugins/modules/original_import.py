@@ -72,15 +72,10 @@ options:
     description: The path of C(ssoctl) on the SSO server.
     type: path
     default: /usr/local/bin/ssoctl
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
   diff_mode:
-    description: Shows what changed in diff mode.
-    support: full
-  idempotent:
-    description: A second run with the same options changes nothing.
     support: full
 seealso:
   - module: holdfast.sso.application

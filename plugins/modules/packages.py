@@ -33,15 +33,10 @@ options:
     description: Whether apt may start the services of the packages. dnf starts none.
     type: bool
     default: true
+extends_documentation_fragment:
+  - holdfast.sso._attributes
 attributes:
-  check_mode:
-    description: With C(check_mode), the task reports whether it would change something, and changes nothing.
-    support: full
   diff_mode:
-    description: Shows what changed in diff mode.
-    support: full
-  idempotent:
-    description: A second run with the same options changes nothing.
     support: full
 """
 

@@ -32,7 +32,7 @@ options:
     required: true
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 seealso:
   - module: holdfast.sso.master_secret_backup
 """

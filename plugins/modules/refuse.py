@@ -33,7 +33,7 @@ options:
     elements: str
     default: []
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 notes:
   - The task always runs on the control node, even if its play is for other hosts.
 """

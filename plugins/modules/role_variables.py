@@ -43,7 +43,7 @@ options:
     type: str
     version_added: 0.4.0
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 notes:
   - The task always runs on the control node, even if its play is for other hosts.
 """

@@ -46,7 +46,7 @@ options:
     version_added: 0.4.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 seealso:
   - module: ansible.builtin.copy
 """

@@ -26,7 +26,7 @@ options:
     elements: str
     required: true
 extends_documentation_fragment:
-  - holdfast.sso._control_node.info_attributes
+  - holdfast.sso._attributes.info
 """
 
 EXAMPLES = r"""

@@ -44,7 +44,7 @@ options:
     default: false
     version_added: 0.5.0
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 attributes:
   check_mode:
     support: partial

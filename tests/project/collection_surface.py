@@ -71,7 +71,10 @@ def _plugins(kind: str, directory: str) -> Surface:
         options = dict(documentation.get("options", {}))
         for fragment in documentation.get("extends_documentation_fragment", []):
             options.update(_fragment(fragment).get("options", {}))
-        interfaces[f"{kind} {path.stem}"] = [*_options(options), *_return_values(texts["RETURN"] or {})]
+        results = texts["RETURN"] or {}
+        for fragment in results.pop("extends_documentation_fragment", []):
+            results |= _fragment(fragment)
+        interfaces[f"{kind} {path.stem}"] = [*_options(options), *_return_values(results)]
     return interfaces
 
 
