@@ -111,6 +111,24 @@ def test_tarball_contains_exactly_the_published_files(clone: Path, tmp_path: Pat
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("source", ["tarball", "git"])
+def test_installed_plugins_have_the_files_that_they_share_with_ssod(source: str, clone: Path, tmp_path: Path) -> None:
+    """They are links to daemon/src. A module gets as far as its connection only if Ansible has packed their content."""
+    shared = {path.relative_to(clone): path.read_bytes() for path in (clone / "plugins").rglob("*.py") if path.is_symlink()}
+    if source == "tarball":
+        run(clone, tmp_path, "ansible-galaxy", "collection", "build")
+    (package,) = clone.glob("holdfast-sso-*.tar.gz") if source == "tarball" else [f"git+file://{clone}"]
+    run(tmp_path, tmp_path, "ansible-galaxy", "collection", "install", "--no-deps", package)
+    shutil.rmtree(clone)
+    assert shared
+    assert {name: (tmp_path / INSTALLED / name).read_bytes() for name in shared} == shared
+    options = {"socket": "absent.sock", "path": f"{tmp_path}/backup.age", "passphrase": "a passphrase that is long enough"}
+    task = {"holdfast.sso.master_secret_backup": options, "register": "backup", "failed_when": "backup.problem != 'ssod-unreachable'"}
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
+    run(tmp_path, tmp_path, "ansible-playbook", "play.json")
+
+
+@pytest.mark.slow
 def test_install_from_a_working_tree_leaves_out_the_files_of_tools(clone: Path, tmp_path: Path) -> None:
     """The README of the first release showed this command."""
     run(clone, tmp_path, "git", "clean", "--force", "-d")
