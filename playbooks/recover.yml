@@ -88,7 +88,6 @@
         name: holdfast.sso.server
       vars:
         _sso_awaits_restore: true
-        _sso_starts_unchecked: "{{ (__sso_recovery_note.stdout | default('{}', true) | from_json).adopts | default(false) }}"
       when: not ansible_check_mode
 
 - name: Give the servers their master, the master secret and a new backup

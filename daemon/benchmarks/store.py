@@ -24,6 +24,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
 from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
+from keys import make_keyring  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
@@ -32,6 +33,8 @@ from ssod.db.database import Database  # noqa: E402
 from ssod.db.engine import create_database_engine  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 from ssod.mappings.repository import MappingRepository  # noqa: E402
+from ssod.recovery.adoption import adopt_all_rows  # noqa: E402
+from ssod.rights.repository import RightsRepository  # noqa: E402
 
 FIELDS = ("password", "pin")
 BLOCK = 200  # how many lookups one database gets before the other has its turn
@@ -116,6 +119,8 @@ def filled(postgres: Postgres, count: int) -> MappingRepository:
     database = Database(create_database_engine(url))
     # Do not use ssod's own connections, because their time limits are too short for this.
     postgres.execute(_FILL % {"count": count}, url.partition("@/")[2].partition("?")[0])
+    database.use_keyring(make_keyring(1))
+    adopt_all_rows(RightsRepository(database))
     return MappingRepository(database)
 
 

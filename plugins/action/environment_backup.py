@@ -47,7 +47,6 @@ class ActionModule(ControlNodeAction):
         "secret": {"type": "dict"},
         "proof": {"type": "dict"},
         "environment": {"type": "str"},
-        "rights_checked": {"type": "bool", "default": False},
     }
     SPEC_RULES = {"required_if": [("act", "begin", ("hosts",)), ("act", "keep", ("dump", "secret", "proof", "environment"))]}
 

@@ -50,10 +50,6 @@ options:
   environment:
     description: With V(keep), the name of the environment.
     type: str
-  rights_checked:
-    description: Whether the servers have ever checked the signatures of rights.
-    type: bool
-    default: false
 extends_documentation_fragment:
   - holdfast.sso._control_node.attributes
 attributes:

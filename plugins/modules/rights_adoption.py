@@ -16,7 +16,7 @@ version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:
-  - Signs the rows of the SSO database that have no valid signature, as they are. Servers that check rights then accept them.
+  - Signs the rows of the SSO database that have no valid signature, as they are. The servers then accept them.
   - Anybody who can write to the database may have written such a row. List the rows in check mode first, and never run this module regularly.
   - The server on the managed host needs the keyring, and the caller must be an SSO administrator.
 extends_documentation_fragment:
@@ -73,7 +73,7 @@ adoption:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
 
 # There may be a million rows of these tables, so the result only counts them.
 COUNTED_TABLES = {"config": "configs", "mapping": "mappings"}
@@ -83,12 +83,7 @@ def adopt_rows(api: SsodClient, dry_run: bool) -> t.Iterator[Fields]:
     """The rows without a valid signature, from all pages."""
     after = None
     while True:
-        try:
-            page = api.post("rights", "adopt", body={"dry_run": dry_run, "after": after})
-        except SsodRefusal as refusal:
-            if refusal.problem == "no-such-path":
-                raise SsodError(refusal.problem, "this version of ssod does not sign rights", "upgrade it with site.yml") from None
-            raise
+        page = api.post("rights", "adopt", body={"dry_run": dry_run, "after": after})
         yield from page["rows"]
         after = page["next"]
         if after is None:

@@ -150,12 +150,12 @@ rollback:
   type: dict
   version_added: 0.4.0
 rights:
-  description: The check of signed rights. V(none) if this version of C(ssod) does not sign rights.
+  description: The check of signed rights.
   returned: success
   type: dict
   contains:
     checked:
-      description: Whether this server checks rights.
+      description: Always V(true), because every server checks rights.
       type: bool
     ever_checked:
       description: Whether a server of this environment has ever checked rights. The SSO database cannot change this.
@@ -177,7 +177,7 @@ revocations:
   type: list
   elements: dict
 everywhere:
-  description: What every enrolled server says. V(none) if you did not ask for it, or if this version of C(ssod) cannot ask the others.
+  description: What every enrolled server says. V(none) if you did not ask for it.
   returned: success
   type: dict
   contains:
@@ -210,14 +210,9 @@ from ansible_collections.holdfast.sso.plugins.module_utils._views import status_
 SERVER_INFO_FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
 
 
-def poll_all_servers(api: SsodClient, selftest: bool) -> dict[str, t.Any] | None:
-    """The state of all servers, asked through this one. None if its version does not support this request."""
-    try:
-        servers = api.post("look", body={"selftest": selftest})["servers"]
-    except SsodRefusal as refusal:
-        if refusal.problem == "no-such-path":
-            return None
-        raise
+def poll_all_servers(api: SsodClient, selftest: bool) -> dict[str, t.Any]:
+    """The state of all servers, asked through this one."""
+    servers = api.post("look", body={"selftest": selftest})["servers"]
     unreachable = {each["name"]: f"it does not answer: {each['problem']}" for each in servers if not each["answers"]}
     try:
         candidates = api.get("master", "candidates")["candidates"]

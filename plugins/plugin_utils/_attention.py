@@ -49,8 +49,6 @@ def _server_concerns(info: Fields) -> t.Iterator[str]:
         yield f"it cannot reach the SSO database ({database['detail']})"
     if database.get("schema_fits") is False:
         yield "the schema of the SSO database does not fit its version: run site.yml"
-    if not (info["rights"] or {}).get("checked"):
-        yield "it does not check the signatures of rights: see docs/operations/signed-rights.md"
     if copy and (not copy["works"] or copy["warning"]):
         yield f"its local copy is not current: {copy['problem'] or copy['warning']}"
     if copy and copy["newer_rows"]:

@@ -52,7 +52,6 @@ class Pair:
     directory: str
     engine: str
     environment: str
-    rights_checked: bool
     dump: Fields
     secret: Fields
     proof: Fields
@@ -81,7 +80,7 @@ class Pair:
             "environment_id": proof["environment_id"],
             "current_key_id": proof["current_key_id"],
             "key_ids": proof["key_ids"],
-            "rights_checked": self.rights_checked,
+            "rights_checked": True,  # without it, the recovery of release 0.5.0 could adopt rows unasked
             "database": {
                 "file": self.dump["file"],
                 "engine": self.engine,

@@ -137,7 +137,6 @@ a certificate that the environment's CA has issued, with its private key:
     - processes/test_foreign_certificates.py::test_a_foreign_certificate_is_refused_as_a_peer
     - processes/test_foreign_certificates.py::test_a_server_without_a_keyring_takes_none_from_a_foreign_certificate
     - api/test_callers.py::test_program_with_the_name_of_a_server_gets_no_keyring
-    - processes/test_foreign_certificates.py::test_certificates_of_older_versions_work_without_the_check
 a certificate that the environment's CA has issued, with its private key, and a connection to the event listener:
   can:
     - molecule/monitoring/tests/test_rulebook.py::test_mode_ask_promotes_once_and_only_after_the_approval
@@ -162,8 +161,8 @@ add or change a row:
     - security/test_edited_environment.py::test_sso_stays_disabled
   cannot:
     - security/test_table_classification.py::test_every_table_and_column_of_the_database_is_classified
-    - security/test_edited_rows.py::test_edit_works_only_on_the_server_that_does_not_check
-    - security/test_edited_rows.py::test_edit_is_reported_by_each_server_that_checks
+    - security/test_edited_rows.py::test_edit_gives_nothing
+    - security/test_edited_rows.py::test_edit_is_reported_by_each_server
     - security/test_edited_environment.py::test_new_server_row_and_new_role_row_give_no_keyring
     - security/test_edited_environment.py::test_row_that_names_an_unknown_secret_gives_nothing
     - security/test_edited_environment.py::test_signed_row_does_not_count_as_the_answer_to_another_question
@@ -194,7 +193,7 @@ put back a right that was taken away:
     - security/test_database_limits.py::test_right_that_is_hidden_during_its_removal_comes_back
     - security/test_database_limits.py::test_certificate_that_is_hidden_during_the_removal_of_its_server_is_not_revoked
   cannot:
-    - security/test_edited_rows.py::test_edit_works_only_on_the_server_that_does_not_check
+    - security/test_edited_rows.py::test_edit_gives_nothing
     - security/test_edited_rows.py::test_edits_stay_void_after_a_restart
     - security/test_edited_rows.py::test_edits_are_void_on_a_server_that_joins_later
 put back an older row that has no withdrawn right:
@@ -207,7 +206,7 @@ put back an older configuration or mapping:
     - security/test_database_limits.py::test_older_values_and_mappings_are_accepted_after_a_restart
   cannot:
     - security/test_database_limits.py::test_value_of_a_removed_field_is_refused_although_its_signature_is_valid
-    - security/test_edited_rows.py::test_edit_works_only_on_the_server_that_does_not_check
+    - security/test_edited_rows.py::test_edit_gives_nothing
     - security/test_edited_environment.py::test_server_remembers_newer_values_although_the_id_of_the_environment_changes_and_returns
 edit the history:
   can:
@@ -238,7 +237,6 @@ use a certificate of ssod that is neither enrolled nor revoked:
 get a row signed:
   can:
     - security/test_database_limits.py::test_adoption_signs_a_forged_row
-    - security/test_database_limits.py::test_server_that_does_not_check_signs_a_forged_row_when_it_changes_it
 a web site in a browser on the host:
   what ssod does:
     - openbao/test_openbao.py::test_local_port_refuses_requests_from_browsers_and_proxies

@@ -162,7 +162,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     page: StatusPageConfig = StatusPageConfig()
     local_api: LocalApiConfig = LocalApiConfig()
     snapshots: SnapshotsConfig | None = None
-    check_rights: bool = False
+    check_rights: bool = True  # the role writes it, because 0.5.0 needs it after a downgrade
     offline: OfflineConfig = OfflineConfig()
 
     @property
@@ -190,6 +190,11 @@ def _find_config_errors(config: Config) -> list[str]:
         problems.append("database.url: write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH")
     if url.password:
         problems.append(f"database.url: {PASSWORD_IN_URL_MESSAGE}")
+    if not config.check_rights:
+        problems.append(
+            "check_rights: the check cannot be switched off; remove this line. If rows are not signed yet, read the list of"
+            " `ssoctl rights check`, and sign them with `ssoctl rights adopt` (docs/operations/signed-rights.md)"
+        )
     if not config.access.sso_administrators:
         problems.append("access.sso_administrators: it is empty; nobody could administer this server")
     problems.extend(_access_config_errors(config.access, check_principal))

@@ -8,12 +8,15 @@ from functools import partial
 
 import pytest
 from concurrently import run_concurrently
+from keys import make_keyring
 
 from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
-from ssod.db.records import AccessPolicy, Application
+from ssod.db.mastership import MastershipRepository
+from ssod.db.records import AccessPolicy, Application, MasterKeyRecord
 from ssod.errors import InvalidValue
+from ssod.secret.repository import SecretRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 APP = Application("app", "", "", True, (), (), (), 0)
@@ -24,7 +27,10 @@ def repository(database: Database) -> AccessRepository:
     return AccessRepository(database)
 
 
-def test_new_environment_has_no_role_members_and_is_enabled(repository: AccessRepository) -> None:
+def test_new_environment_has_no_role_members_and_is_enabled(repository: AccessRepository, database: Database) -> None:
+    keyring = make_keyring(1)
+    MastershipRepository(database).activate_master("m1", 0, None)
+    SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(keyring.current.id, b"canary", NOW), keyring)
     assert repository.read_policy() == AccessPolicy((), {}, None)
 
 
@@ -32,7 +38,10 @@ def test_one_read_returns_applications_roles_and_the_state_of_sso(repository: Ac
     application = ApplicationRepository(database).put(APP, 0)
     repository.replace_role_members("sso_auditor", ["user:eve"])
     repository.set_sso_disabled(NOW)
-    assert repository.read_policy() == AccessPolicy((application,), {"sso_auditor": frozenset({"user:eve"})}, NOW)
+    policy = repository.read_policy()
+    assert policy == AccessPolicy(
+        (application,), {"sso_auditor": frozenset({"user:eve"})}, NOW, stamps={"app": policy.stamps["app"]}
+    )
 
 
 def test_new_members_replace_only_those_of_the_same_role(repository: AccessRepository) -> None:

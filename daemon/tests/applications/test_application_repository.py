@@ -24,6 +24,8 @@ from ssod.db.entry_writer import WriteOptions
 from ssod.db.mastership import MastershipRepository
 from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
+from ssod.recovery.adoption import adopt_all_rows
+from ssod.rights.repository import RightsRepository
 from ssod.schemas.applications import ApplicationType, Field
 from ssod.secret.repository import SecretRepository
 
@@ -54,6 +56,7 @@ def repository(with_secret: Database) -> ApplicationRepository:
     created.put(SFTP, None)
     with with_secret.transaction() as connection:  # as a release before 0.4.0 has stored it
         connection.execute(text("UPDATE application SET created_at = NULL"))
+    adopt_all_rows(RightsRepository(with_secret))
     return created
 
 

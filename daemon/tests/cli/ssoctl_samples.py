@@ -112,8 +112,9 @@ def status_document(**server: object) -> dict[str, Any]:
         "servers": [
             server_document("m1", key_id=KEY, sealed_key_id=KEY),
             server_document("s1", key_id=KEY, sealed_key_id=OLD_KEY),
-            server_document("s2", may_become_master=False, attached=False),
+            server_document("s2", may_become_master=False, attached=False, standing="detached"),
         ],
+        "rights": {"checked": True, "ever_checked": True, "rejected": 0},
     }
 
 
@@ -123,6 +124,7 @@ def server_document(name: str, **members: object) -> dict[str, Any]:
         "address": f"{name}.example:7443",
         "may_become_master": True,
         "attached": True,
+        "standing": "attached",
         "key_id": None,
         "sealed_key_id": None,
         "epoch": 3,

@@ -23,6 +23,8 @@ from ssod.errors import StaleMasterSecret, VersionConflict
 from ssod.export.export_repository import MAX_EXPORT_PAGE_BYTES, ExportCursor, ExportRepository
 from ssod.export.import_repository import ImportRepository, MappingWithApplication, ReplacedRows, StoreRows
 from ssod.mappings.repository import MappingRepository
+from ssod.recovery.adoption import adopt_all_rows
+from ssod.rights.repository import RightsRepository
 from ssod.schemas.applications import ApplicationType, Field
 from ssod.secret.repository import SecretRepository
 
@@ -147,6 +149,7 @@ def test_nothing_is_replaced_if_an_entry_has_changed_since_the_comparison(databa
     replaced = ReplacedRows(rows, store.find_existing(rows))
     with database.transaction() as connection:
         connection.execute(text(statement))
+    adopt_all_rows(RightsRepository(database))  # as if a server had made the change
     before = store.find_existing(rows)
     with pytest.raises(VersionConflict):
         store.write_rows(StoreRows.empty(), None, NOW, replaced.before.applications, replaced=replaced)

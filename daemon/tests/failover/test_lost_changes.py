@@ -8,6 +8,7 @@ from datetime import timedelta
 
 import pytest
 from keys import counting_random, make_keyring
+from rights_fixtures import adopt
 from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
@@ -346,7 +347,6 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
 
 def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None:
     async def scenario(world: World) -> None:
-        world.checks_rights = False  # a pruned secret signs nothing (rights/test_signatures_in_rotation.py)
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
         night = timeline.snapshot()
@@ -359,6 +359,7 @@ def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None
         m1 = await timeline.start("m1")
         value, m2 = encrypt(m1), await timeline.start("m2")
         await m1.repair.repair(ADMIN, dry_run=False)
+        await adopt(m1)  # a pruned secret signs nothing (rights/test_signatures_in_rotation.py)
         await timeline.settle()
         assert decrypts(m1, value)
         assert decrypts(m2, value)
@@ -504,7 +505,6 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
     """If the database has values under that secret, servers report it as missing, and keep it if they get it again."""
 
     async def scenario(world: World) -> None:
-        world.checks_rights = False  # signed rows need the secret too (rights/test_signatures_in_rotation.py)
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         old = m1.node.keyring_for_decryption()
@@ -518,7 +518,10 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         assert await timeline.prune(m1) == [old.current.id]
         await timeline.settle()
         timeline.restore_database(night)
-        m1, s1 = await timeline.start("m1"), await timeline.start("s1")
+        m1 = await timeline.start("m1")
+        await m1.repair.repair(ADMIN, dry_run=False)
+        await adopt(m1)  # signed rows need the secret too (rights/test_signatures_in_rotation.py)
+        s1 = await timeline.start("s1")
         result = await m1.repair.repair(ADMIN, dry_run=False)
         assert (result.lost, result.missing_key_ids) == ([], [old.current.id.hex()] if has_values else [])
         assert s1.node.health.can_encrypt

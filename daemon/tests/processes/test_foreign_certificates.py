@@ -27,14 +27,13 @@ PEER_REQUESTS = [
 class Environment(Fleet):
     """With `has_own_ca`, the certificates of ssod have no mark, and each server has the list of their keys."""
 
-    def __init__(self, root: Path, authority: Authority, *, has_own_ca: bool, is_checked: bool = True) -> None:
+    def __init__(self, root: Path, authority: Authority, *, has_own_ca: bool) -> None:
         super().__init__(root, authority, f"sqlite:///{root}/sso.db")
         create_schema(self.url)
         self.has_own_ca = has_own_ca
         self.server_keys = root / "server-keys"
         self.add("m1", "s1")
         for server in self.servers:
-            server.check_rights(is_checked)
             self.use(server, self.issue_for_ssod(server.name))
 
     def issue_for_ssod(self, name: str) -> Files:
@@ -177,14 +176,3 @@ def test_a_damaged_list_lets_no_other_certificate_in(env: Environment, tmp_path:
         env.server_keys.unlink()
         if before is not None:
             env.server_keys.write_text(before)
-
-
-def test_certificates_of_older_versions_work_without_the_check(tmp_path: Path, authority: Authority) -> None:
-    env = Environment(tmp_path, authority, has_own_ca=False, is_checked=False)
-    for server in env.servers:
-        env.use(server, env.issue(server.name))
-    try:
-        env.make_ready()
-        assert env["s1"].decrypt(env["m1"].encrypt(b"value")) == b"value"
-    finally:
-        env.stop()

@@ -6,7 +6,6 @@ import gzip
 import json
 import os
 import shutil
-import signal
 import socket
 import subprocess
 import sys
@@ -36,7 +35,9 @@ pytestmark = pytest.mark.medium
 ENVIRONMENTS = [release / engine for release in RELEASES for engine in ("postgresql", "sqlite")]
 # The first release was recorded with one server only.
 WITH_STANDBYS = [released for released in ENVIRONMENTS if released.parent.name != "37b3534"]
-# Releases from 0.2.0 on sign their rights, keep old versions and make snapshots.
+# These releases did not sign their rows.
+UNSIGNED = {"37b3534", "db66aa6"}
+# Releases from 0.2.0 on keep old versions and make snapshots.
 WITH_SNAPSHOTS = [released for released in ENVIRONMENTS if (released / "snapshot").exists()]
 # Releases from 0.3.0 on have clients, a clock file and a local copy.
 WITH_CLIENT = [released for released in ENVIRONMENTS if (released / "client").exists()]
@@ -88,15 +89,19 @@ def released_server(files: Path, authority: Authority, database: str) -> Server:
     return server
 
 
+def restore_database(files: Path, request: pytest.FixtureRequest) -> str:
+    """Return the URL of a new database with the released data."""
+    if (files / "sso.dump").exists():
+        return str(request.getfixturevalue("postgres").restored(files / "sso.dump"))
+    (files.parent / "sso.db").write_bytes(gzip.decompress((files / "sso.db.gz").read_bytes()))
+    return f"sqlite:///{files.parent}/sso.db"
+
+
 @contextmanager
 def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> Iterator[ReleasedEnvironment]:
     """Start today's ssod with a copy of the files in `environment`."""
     files = copy_files(environment, root)
-    if (files / "sso.dump").exists():
-        database = request.getfixturevalue("postgres").restored(files / "sso.dump")
-    else:
-        database = f"sqlite:///{root}/sso.db"
-        (root / "sso.db").write_bytes(gzip.decompress((files / "sso.db.gz").read_bytes()))
+    database = restore_database(files, request)
     server = released_server(files, request.getfixturevalue("authority"), database)
     ssoctl(server, "audit", "verify", "--config", server.config)
     ssoctl(server, "database", "migrate", "--config", server.config)
@@ -112,25 +117,19 @@ def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> It
             wait_for(lambda: server.status()["can_encrypt"], "the master acts, with the keyring that it had sealed")
             for name, may_become_master in signed:  # the signature covers the address
                 server.ok("PUT", f"/v1/servers/{name}", address | {"may_become_master": bool(may_become_master)})
+            if environment.parent.name in UNSIGNED:
+                assert server.ok("GET", "/v1/status")["rights"]["rejected"] > 0
+                assert adopt_rights(server) == SIGNED_TABLES.keys()
+                wait_for(lambda: server.ok("GET", "/v1/status")["rights"]["rejected"] == 0, "the server accepts all rows")
             yield ReleasedEnvironment(files, server, database, json.loads((files / "contents.json").read_text()))
         finally:
             server.stop()
 
 
-def adopt_and_check_rights(server: Server) -> None:
-    """Do what site.yml does at the end of an upgrade."""
-    assert adopt_rights(server) == SIGNED_TABLES.keys()
-    server.config.write_text("check_rights = true\n" + server.config.read_text())
-    server.send(signal.SIGHUP)
-    wait_for(lambda: server.ok("GET", "/v1/status")["rights"]["ever_checked"], "the server checks rights")
-
-
 @pytest.fixture(scope="module", params=ENVIRONMENTS, ids=environment_id)
 def released(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
-    """An environment after its upgrade, with checked rights. Several tests share it, and must not change its values."""
+    """An environment after its upgrade. Several tests share it, and must not change its values."""
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
-        if "check_rights = true" not in shared.server.config.read_text():
-            adopt_and_check_rights(shared.server)
         yield shared
         assert shared.server.ok("GET", "/v1/status")["rights"]["rejected"] == 0
 
@@ -296,12 +295,44 @@ def test_a_snapshot_can_be_unpacked(with_snapshots: ReleasedEnvironment, tmp_pat
 
 def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnvironment) -> None:
     released = unshared
-    test_every_configuration_and_credential_is_what_was_stored(released)  # before the adoption too
+    test_every_configuration_and_credential_is_what_was_stored(released)
     for application in released.server.ok("GET", "/v1/applications")["applications"]:
         released.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
     released.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
     ssoctl(released.server, "import", released.files / "store")
     test_every_configuration_and_credential_is_what_was_stored(released)
+
+
+@pytest.mark.parametrize("environment", ENVIRONMENTS, ids=environment_id)
+def test_a_recovery_adopts_unsigned_data_only_when_asked(environment: Path, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    files, is_unsigned = copy_files(environment, tmp_path), environment.parent.name in UNSIGNED
+    database, contents = restore_database(files, request), json.loads((files / "contents.json").read_text())
+    server = Server(tmp_path, request.getfixturevalue("authority"), "new", database)
+    backup = [files / "recipients.age", "--identity-file", files / "identity"]
+    copy = [*backup, "--database", database, "--json"]
+    ssoctl(server, "database", "migrate", "--database", database)
+    proof = json.loads(ssoctl(server, "secret", "prove", *copy))
+    assert proof["unsigned"] == is_unsigned
+    if is_unsigned:
+        refusal = forked.run([sys.executable, "-m", "ssod.cli", "database", "recover", *copy])
+        assert refusal.returncode != 0
+        assert "--adopt-rights" in refusal.stderr
+        assert json.loads(ssoctl(server, "secret", "prove", *copy)) == proof
+        adopted = json.loads(ssoctl(server, "database", "recover", *copy, "--adopt-rights"))["adopted"]
+        assert "mappings: 6" in adopted
+        assert any("certificate:siem has the role" in line for line in adopted)
+    else:
+        assert json.loads(ssoctl(server, "database", "recover", *copy))["adopted"] == []
+    try:
+        server.start()
+        ssoctl(server, "secret", "restore", *backup, "--yes")
+        server.enrol()
+        server.ok("POST", "/v1/master/activate", {})
+        ssoctl(server, "rights", "check")
+        assert read_configs(server, contents["configs"]) == contents["configs"]
+        assert "reject row" not in server.audit.read_text()
+    finally:
+        server.stop()
 
 
 def test_the_clock_file_shows_that_ssod_has_not_run_since_the_release(with_client: ReleasedEnvironment) -> None:

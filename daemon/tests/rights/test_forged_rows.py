@@ -16,9 +16,10 @@ from timeline import Timeline, drain
 from ssod.applications.plan import ApplicationSpec
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.signature import seal_signature
-from ssod.core.rights import RowId, Signature
+from ssod.core.rights import RowId, Signature, Verdict
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import ROLE_MEMBERS, SERVERS, SignedTable
 from ssod.errors import DatabaseRolledBack, Forbidden, InvalidValue, NoKeyring, SsoDisabled
 from ssod.recovery.repository import RecoveryRepository
@@ -40,6 +41,13 @@ def copy_application(timeline: Timeline) -> Callable[[], object]:
     return lambda: timeline.sql("UPDATE application SET users = ?, signature = ? WHERE name = 'store'", *row)
 
 
+class TrustingSigner(RowSigner):
+    """The forged server is not our program, and serves the real servers although it cannot check their enrolments."""
+
+    def inspect(self, *_: object, **__: object) -> Verdict:
+        return Verdict()
+
+
 def forge_server(timeline: Timeline, own: Keyring, *, as_master: bool) -> Host:
     """Start `mx`, whose enrolment is signed with its own secret. It has a certificate of ssod."""
     row = {"name": "mx", "address": "mx:7443", "may_become_master": True, "enrolled_at": START_TIME}
@@ -51,7 +59,7 @@ def forge_server(timeline: Timeline, own: Keyring, *, as_master: bool) -> Host:
         timeline.sql("UPDATE environment SET current_key_id = ?", own.current.id)
         timeline.sql("UPDATE master_key SET key_id = ?, canary = ?", own.current.id, own.current.make_canary(os.urandom))
     mx = timeline.world.host("mx")
-    mx.node.rights.set_checked(False)
+    mx.database.new_signer = lambda: TrustingSigner(mx.node.rights)  # type: ignore[method-assign]
     mx.node.keyring_holder.set_keyring(own)
     return mx
 

@@ -38,10 +38,7 @@ def test_each_kind_of_withdrawn_right_is_dropped_from_memory(run: Run) -> None:
 
 
 def test_server_without_a_keyring_removes_no_value_that_the_history_could_not_keep(run: Run) -> None:
-    """It does not check rights, so nothing else stops it."""
-
     async def scenario(world: World) -> None:
-        world.checks_rights = False
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         await fill(m1)

@@ -47,9 +47,7 @@ CONFIG: Row = {"application": "app", "name": "in"}
 
 
 def new_state(keyring: Keyring | None = KEYRING) -> RightsState:
-    state = RightsState(StandaloneHost(keyring))
-    state.set_checked(True)
-    return state
+    return RightsState(StandaloneHost(keyring))
 
 
 def write(state: RightsState, table: SignedTable, row: Row, old: Row | None = None) -> Row:

@@ -194,7 +194,9 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
         seen += [value.place for value in batch]
     assert seen == PLACES
     assert rotation.count_values_by_key_id() == {NEW: 8}
-    assert filled.get_config("store", "b").record.envelopes == {"x": b"new", "y": b"new"}
+    with database.read_only_connection() as connection:  # these are no real ciphertexts, so a repository would reject them
+        stored = connection.execute(text("SELECT field, envelope FROM config_value WHERE name = 'b'")).all()
+    assert dict(stored) == {"x": b"new", "y": b"new"}
     assert rotation.read_values_to_re_encrypt(NEW, None, limit) == []
 
 

@@ -81,12 +81,11 @@ PRIMARY_KEYS = {table.name: table.primary_key.columns.keys() for table in metada
 
 
 class Scene:
-    """The master m1 and the plain server s1 check rights. The plain server s2 does not, so it shows that an edit would work."""
+    """The master m1 and the plain server s1."""
 
     def __init__(self, fleet: Fleet) -> None:
         self.fleet = fleet
-        self.m1, self.s1, self.unchecked = fleet.servers
-        self.checking = [self.m1, self.s1]
+        self.m1, self.s1 = fleet.servers
         self.applications: list[App] = []
         # The new names of callers.
         self.renamed: dict[str, str] = {}
@@ -178,8 +177,7 @@ def running_scene(request: pytest.FixtureRequest, root: Path, authority: Authori
     url = request.getfixturevalue("postgres").url() if engine == "postgresql" else f"sqlite:///{root}/sso.db"
     create_schema(url)
     fleet = Fleet(root, authority, url)
-    fleet.add("m1", "s1", "s2")
-    fleet["s2"].check_rights(False)
+    fleet.add("m1", "s1")
     try:
         fleet.make_ready()
         yield Scene(fleet)

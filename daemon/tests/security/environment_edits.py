@@ -17,8 +17,7 @@ from ssod.db.clock import as_utc
 
 # These disable SSO, so each must run alone.
 SWITCH_EDITS: dict[str, Case] = {}
-# The ledger works without the check too. So only a server without a ledger shows that these would work. `row` is the loss that the
-# status reports.
+# Only a server without a ledger shows that these would work. `row` is the loss that the status reports.
 LEDGER_EDITS: dict[str, Case] = {}
 
 

@@ -1,4 +1,4 @@
-"""Edits of the database that give somebody a value, a right or the keyring, unless a server checks rights.
+"""Edits of the database that give somebody a value, a right or the keyring, if a server accepts the row.
 
 Each function prepares its own application or server through the API, and returns the edit. `mallory` is the caller who gains.
 """

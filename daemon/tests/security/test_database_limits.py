@@ -16,7 +16,7 @@ from environment_edits import Revoked
 from pki import Authority
 from postgres import Postgres
 from row_edits import ANN, CASES, MALLORY, App, as_administrator, set_role
-from servers import IDENTITY, OWN_USER
+from servers import IDENTITY, OWN_USER, adopt_rights
 from waiting import NOTIFIED, wait_for
 
 from ssod.core.crypto.keyring import Keyring
@@ -228,24 +228,16 @@ def test_pruned_secret_signs_no_row_although_the_database_keeps_listing_it(own_s
     assert not forged_role_works(own_scene, "late")
 
 
-@pytest.mark.slow
 def test_adoption_signs_a_forged_row(own_scene: Scene) -> None:
-    edit = CASES["new_administrator"].prepare(own_scene)
+    """This also shows that each edit would work if the servers accepted its row."""
+    edits = {name: case.prepare(own_scene) for name, case in CASES.items()}
+    own_scene.settle()
     with own_scene.editing() as database:
-        edit.apply(database)
-    page = {"next": None}
-    while (page := own_scene.m1.ok("POST", "/v1/rights/adopt", {"after": page["next"]}))["next"]:
-        pass
-    own_scene.show_everywhere(edit.works)
-
-
-def test_server_that_does_not_check_signs_a_forged_row_when_it_changes_it(scene: Scene) -> None:
-    edit = CASES["enabled_application"].prepare(scene)
-    app = scene.applications[-1]
-    with scene.editing() as database:
-        edit.apply(database)
-    scene.unchecked.ok("PUT", app.path, {"users": [MALLORY], "fields": app.settings["fields"], "contact": "new"})
-    scene.show_everywhere(edit.works)
+        for edit in edits.values():
+            edit.apply(database)
+    adopt_rights(own_scene.m1)
+    own_scene.settle()
+    assert [name for name, edit in edits.items() if not edit.works(own_scene.m1)] == []
 
 
 def test_withdrawal_reaches_a_server_that_gets_no_announcement(scene: Scene) -> None:

@@ -25,7 +25,7 @@ from edited_database import (
 from environment_edits import LEDGER_EDITS, SWITCH_EDITS
 from pki import Authority
 from row_edits import ANN, CASES, MALLORY, NOWHERE, App, as_administrator, enrol, gets_keyring, set_role
-from servers import OWN_GROUP, OWN_USER, Server
+from servers import OWN_GROUP, OWN_USER, Server, adopt_rights
 from waiting import wait_for
 
 pytestmark = pytest.mark.medium
@@ -53,7 +53,7 @@ def test_sso_stays_disabled(scene: Scene) -> None:
         edit = case.prepare(scene)
         with scene.editing() as database:
             edit.apply(database)
-        assert [edit.works(server) for server in scene.fleet.servers] == [False, False, True], name
+        assert [edit.works(server) for server in scene.fleet.servers] == [False, False], name
         wait_for(lambda: "environment" in rejected_tables(scene.m1), f"m1 reports {name}")
         assert edit.row in reported_rows(scene.m1)
         scene.m1.ok("PUT", "/v1/sso", {"enabled": True})
@@ -66,14 +66,13 @@ def test_revocations_and_removals_stay_in_force(scene: Scene) -> None:
     with scene.editing() as database:
         for edit in edits.values():
             edit.apply(database)
-    scene.restart(scene.checking)
-    for server in scene.checking:
+    scene.restart()
+    for server in scene.fleet.servers:
         assert [name for name, edit in edits.items() if edit.works(server)] == []
         lost = server.ok("GET", "/v1/status")["rollback"]["lost"]
         assert [name for name, edit in edits.items() if edit.row not in lost] == []
     scene.fleet.add("s3")
     without_ledger = scene.fleet.servers.pop()
-    without_ledger.check_rights(False)
     without_ledger.authority.issue(without_ledger.root, "s3", ssod=False)  # so the others give it no ledger
     try:
         without_ledger.start().ok("POST", "/v1/refresh", {})
@@ -99,9 +98,8 @@ def test_new_server_row_and_new_role_row_give_no_keyring(own_scene: Scene) -> No
     assert m1.refused("POST", "/v1/secret/backup", backup)["type"] == "forbidden"
     assert reported_rows(m1) == {"server db": "unsigned", f"role_member sso_administrator/{OWN_USER}": "unsigned"}
 
-    m1.check_rights(False)
-    own_scene.restart([m1])
-    assert b"holdfast keyring" in m1.exchange("GET", "/v1/peer/keyring", files=certificate)[1]
+    adopt_rights(own_scene.s1)  # with the role's signature, the same request works
+    wait_for(lambda: m1.call("GET", "/v1/secret")[0] == 200, "m1 has read the adopted role")
     assert b"holdfast keyring" in pyrage.decrypt(base64.b64decode(m1.ok("POST", "/v1/secret/backup", backup)["backup"]), [own_key])
 
 
@@ -114,7 +112,7 @@ def test_row_that_names_an_unknown_secret_gives_nothing(scene: Scene) -> None:
             edit.apply(database)
             table, key = edit.row.split()
             database.update(table, dict(zip(PRIMARY_KEYS[table], key.split("/"), strict=True)), signature=UNKNOWN_SIGNATURE)
-    assert [[name for name in names if edits[name].works(server)] for server in scene.fleet.servers] == [[], [], names]
+    assert [[name for name in names if edits[name].works(server)] for server in scene.fleet.servers] == [[], []]
     assert {edit.row for edit in edits.values()} <= reported_rows(scene.m1).keys()
     for app in scene.applications[first:]:
         app.delete()
@@ -211,15 +209,14 @@ def test_restored_database_brings_back_no_right_and_the_repair_accepts_only_its_
     rights["forged"] = forged.works
     with scene.editing() as database:
         forged.apply(database)
-    assert working(scene.unchecked) == ["user", "role", "grant", "forged"]
-    for server in scene.checking:
+    for server in scene.fleet.servers:
         assert (working(server), old_password(server)) == ([], False)
         assert {app.row, f"config {app.name}/in", forged.row} <= reported_rows(server).keys()
 
     m1.ok("POST", "/v1/master/repair", {"newer_rows": "keep"})
     scene.show_everywhere(old_password)
     scene.settle()
-    assert [working(server) for server in scene.fleet.servers] == [[], [], ["forged"]]
-    for server in scene.checking:
+    assert [working(server) for server in scene.fleet.servers] == [[], []]
+    for server in scene.fleet.servers:
         wait_for(lambda server=server: rejected_tables(server).isdisjoint({"application", "config"}), "the reports have ended")
         assert "role_member" in rejected_tables(server)

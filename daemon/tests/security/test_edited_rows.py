@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-import data_edits  # noqa: F401  it registers its cases
+import data_edits
 import forked
 import pytest
 from edited_database import ENGINES, PASSWORD, Scene, copy_database, reported_rows, rotate, running_scene
@@ -49,9 +49,8 @@ def edited(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     with running_scene(request, tmp_path_factory.mktemp("edited"), authority, request.param) as scene:
         edited = Edited(scene, {name: case.prepare(scene) for name, case in CASES.items()}, {}, {})
         scene.settle()
-        assert edited.working(scene.unchecked, list(CASES)) == []
-        for server in scene.checking:
-            assert (edited.working(server, [name for name in CASES if name not in LASTING]), reported_rows(server)) == ([], {})
+        for server in scene.fleet.servers:
+            assert (edited.working(server, list(CASES)), reported_rows(server)) == ([], {})
         with scene.editing() as sql:
             for edit in edited.edits.values():
                 edit.apply(sql)
@@ -66,20 +65,20 @@ def servers_that_notice(name: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_edit_works_only_on_the_server_that_does_not_check(edited: Edited, name: str) -> None:
-    assert name in edited.worked["s2"]
+def test_edit_gives_nothing(edited: Edited, name: str) -> None:
+    """test_database_limits.py shows that the same edit works after an adoption."""
     assert [server for server in servers_that_notice(name) if name in edited.worked[server]] == []
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_edit_is_reported_by_each_server_that_checks(edited: Edited, name: str) -> None:
+def test_edit_is_reported_by_each_server(edited: Edited, name: str) -> None:
     causes = {"withdrawn", "outdated"} if CASES[name].action == "restore" else {"unsigned", "altered"}
     row = edited.edits[name].row
     assert {edited.reported[server].get(row) for server in servers_that_notice(name)} <= causes
 
 
 def test_status_and_metrics_report_the_edits_without_names(edited: Edited) -> None:
-    for server in edited.scene.checking:
+    for server in edited.scene.fleet.servers:
         status = server.ok("GET", "/v1/status")
         assert status["rights"]["rejected"] > 0
         assert status["rights"]["sentence"] in status["server"]["sentence"]
@@ -89,16 +88,18 @@ def test_status_and_metrics_report_the_edits_without_names(edited: Edited) -> No
 
 
 @pytest.mark.needs("root", "control groups")
-def test_unit_loads_an_edited_grant_only_from_the_server_that_does_not_check(edited: Edited) -> None:
+def test_unit_loads_no_edited_grant(edited: Edited) -> None:
     for name in [name for name in FORGED if CASES[name].table == "unit_credential"]:
         unit = edited.edits[name].row.split()[1].removesuffix("/id")
         loaded = [ask(server.credentials_socket, unit, "id") for server in edited.scene.fleet.servers]
-        assert loaded == [None, None, PASSWORD.encode()], name
+        assert loaded == [None, None], name
+    data_edits.grant(App(edited.scene), "genuine.service")
+    assert ask(edited.scene.m1.credentials_socket, "genuine.service", "id") == PASSWORD.encode()
 
 
 def test_edits_stay_void_after_a_restart(edited: Edited) -> None:
     edited.scene.restart()
-    assert [edited.working(server, LASTING) for server in edited.scene.checking] == [[], []]
+    assert [edited.working(server, LASTING) for server in edited.scene.fleet.servers] == [[], []]
 
 
 def test_edits_are_void_on_a_server_that_joins_later(edited: Edited) -> None:

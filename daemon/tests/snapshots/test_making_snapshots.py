@@ -207,7 +207,7 @@ def test_snapshots_go_only_to_signed_standbys_and_each_place_has_its_own_retenti
             "/locked": None,
         }
         assert [each for each in targets.values() if isinstance(each, Standby)] == [
-            Standby("m2", "m2:7443", config.tls, checks_rights=True, revoked_keys=frozenset({"m4"}))
+            Standby("m2", "m2:7443", config.tls, revoked_keys=frozenset({"m4"}))
         ]
 
     run(scenario)

@@ -61,7 +61,7 @@ def standby_with(directory: Path, authority: Authority, name: str = "m2", *, sso
         thread = threading.Thread(target=server.serve_forever, args=(0.005,))
         thread.start()
         try:
-            yield Standby("m2", f"127.0.0.1:{server.server_port}", own, checks_rights=True, revoked_keys=frozenset())
+            yield Standby("m2", f"127.0.0.1:{server.server_port}", own, revoked_keys=frozenset())
         finally:
             server.shutdown()
             thread.join()

@@ -49,6 +49,7 @@ def url(empty_url: str) -> str:
 def open_database(url: str) -> Iterator[Callable[[], Database]]:
     """Opens the database again, as another server would."""
     from db_connect import connect_with_long_timeouts
+    from keys import make_keyring
 
     from ssod.db.database import Database
 
@@ -56,6 +57,7 @@ def open_database(url: str) -> Iterator[Callable[[], Database]]:
 
         def another() -> Database:
             database = Database(connect_with_long_timeouts(url))
+            database.use_keyring(make_keyring(1))
             stack.callback(database.dispose)
             return database
 

@@ -101,8 +101,7 @@ class Server:
         everybody = [OWN_GROUP, *administrators]
         self.config = self.root / "ssod.toml"
         self.config.write_text(
-            f"""check_rights = true
-[server]
+            f"""[server]
 name = "{name}"
 address = "{self.address}"
 listen = "{self.address}"
@@ -137,10 +136,6 @@ file = "{self.audit}"
         before, _, rest = self.config.read_text().partition(f"[{section}]\n")
         after = rest.partition("\n[")[2]
         self.config.write_text(f"{before}[{section}]\n{lines}\n[{after}")
-
-    def check_rights(self, is_checked: bool) -> None:
-        """Switch the check of signed rows on or off, from the next start or reload on."""
-        self.config.write_text(f"check_rights = {str(is_checked).lower()}\n" + self.config.read_text().partition("\n")[2])
 
     def listen_locally(self) -> int:
         """Serve the OpenBao API on a port of loopback from the next start on. Returns the port."""

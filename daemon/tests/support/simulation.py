@@ -212,8 +212,6 @@ class Network:
         self._refuse_revoked(caller, server.name)
         if caller not in host.node.view.enrolled:
             await host.ha.node_sync.sync()
-        if caller not in host.node.view.enrolled and not host.node.rights.is_checked:
-            raise PeerFailed(f"{caller} is not enrolled")
         try:
             permit = host.authorizer.authorize(ADMIN, NO_ROLE_REQUIRED, audit="later")
             return host.ha.ledger_sync.handle_pull(permit, caller, request)
@@ -326,7 +324,6 @@ class Host(Services):
             state, NodeSettings(self.mandate, standby), world.clock, self.log_messages.append, self.audit, lambda: True
         )
         self.node.certificate.set_key(name)
-        self.node.rights.set_checked(world.checks_rights)
         self.cache = (
             SealedCache(self.node, self.sealed, self.executor, self.warnings.append, cache_max_age) if cache_max_age else None
         )
@@ -413,7 +410,6 @@ class World:
         self.network = Network()
         self.cache_max_age = 0.0
         self.offline_max_age = 0.0
-        self.checks_rights = True
         self.starts = itertools.count()
 
     async def servers(self, *names: str) -> list[Host]:

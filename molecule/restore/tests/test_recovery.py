@@ -180,7 +180,7 @@ def test_hosts_that_hold_an_environment_are_refused(env: Environment, disaster: 
 
 
 @pytest.mark.parametrize(("release", "engine"), [("37b3534", "sqlite"), ("db66aa6", "postgresql")])
-def test_dump_of_a_release_is_recovered_and_its_rights_are_adopted(release: str, engine: str, env: Environment, disaster: Disaster) -> None:
+def test_unsigned_dump_is_recovered_only_if_its_rights_are_adopted(release: str, engine: str, env: Environment, disaster: Disaster) -> None:
     stored, files = PROJECT / "daemon" / "tests" / "released" / release / engine, disaster.files.with_name(release)
     files.mkdir()
     dump = gzip.decompress((stored / "sso.db.gz").read_bytes()) if engine == "sqlite" else (stored / "sso.dump").read_bytes()
@@ -196,8 +196,10 @@ def test_dump_of_a_release_is_recovered_and_its_rights_are_adopted(release: str,
         del inventory["all"]["children"]["sso_database"]
     (files / "hosts.yml").write_text(json.dumps(inventory), encoding="utf-8")
     with env.using(inventories=[files / "hosts.yml"]):
-        run = env.run_playbook("recover", *disaster._replace(files=files).options(), "-e", json.dumps(variables))
+        options = [*disaster._replace(files=files).options(), "-e", json.dumps(variables)]
+        assert "sso_adopt_rights=true" in env.run_failing_playbook("recover", *options).text
+        assert not env.host(NEW_SERVER).file("/etc/ssod/ssod.toml").exists
+        run = env.run_playbook("recover", *options, "-e", "sso_adopt_rights=true")
     assert [text for text in ("these rights were adopted", "certificate:siem", "mappings: 6") if text not in run.text] == []
-    assert env.status(NEW_SERVER)["rights"]["checked"]
     assert env.api(NEW_SERVER, "GET", "/v1/applications/billing/config/prod?reveal=true")["properties"]["host"] == "db1.example.com"
     assert env.rejected_rows(NEW_SERVER) == []

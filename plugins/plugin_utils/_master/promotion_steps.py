@@ -18,7 +18,7 @@ def enrolment_errors(*, host: str, info: Fields, dry_run: Fields) -> list[str]:
     if not info["environment"]:
         return [f"{host} has lost the SSO database: run this again when it is back"]
     enrolment = next((each for each in info["servers"] if each["name"] == host), None)
-    can_verify = (info["rights"] or {}).get("checked") and info["server"]["key_id"]
+    can_verify = info["server"]["key_id"]
     if info["server"]["removed"] or enrolment is None or (can_verify and not enrolment.get("signed")):
         return [
             f"{host} was removed, or its enrolment has no valid signature (docs/runbooks/rows-rejected.md). It stores the keyring now: promote"

@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether the distributions and the ports of the hosts can work."""
+"""Decides whether this version can work on the hosts."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def check_host(host: Host) -> dict[str, t.Any]:
         postgresql_versions=[each["version"] for each in host.found.get("postgresql", ())] if runs_postgresql else [],
     )
     return {
-        "errors": platform_errors(described),
+        "errors": [*platform_errors(described), *_rights_errors(host)],
         "warnings": platform_warnings(platform, host.name, host.has_selinux_choice, is_server="sso_servers" in host.group_names, is_set_up=is_set_up),
         "is_set_up": is_set_up,
         "parts": host.found["parts"],
@@ -60,6 +60,16 @@ def check_host(host: Host) -> dict[str, t.Any]:
         "has_firewalld": platform.get("has_firewalld", False),
         "opens_firewalld": platform.get("has_firewalld", False) and host.firewalld_zone != "",
     }
+
+
+def _rights_errors(host: Host) -> list[str]:
+    """This version always checks rights. On a server that did not, it could reject the rows and the certificates that are in use."""
+    if "sso_servers" not in host.group_names or host.found.get("rights_check") != "off":
+        return []
+    return [
+        f"/etc/ssod/ssod.toml on {host.name} lacks `check_rights = true`, so its rights may not be signed, and this version would reject them."
+        " Run the site.yml of release 0.5.0 on all servers first, or switch the check on by hand (docs/operations/signed-rights.md#if-rows-were-never-signed)"
+    ]
 
 
 def collect_problems(

@@ -26,7 +26,7 @@ Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, 
 # These have tasks that run once, on the first host. So if one host needs such a step, all hosts take it.
 SHARED_STEPS = {"install/firewall", "configure/server_keys", "version/migrate", "version/refuse_migration", "run/restart", "run/confirm", "enrol/find_signer"}
 # These do nothing if no server can be asked, as in a new environment.
-SIGNER_STEPS = {"enrol/find_signer", "rights/first_start", "enrol/elsewhere"}
+SIGNER_STEPS = {"enrol/find_signer", "enrol/elsewhere"}
 # These only write files. They need no SSO database, and leave a running ssod alone.
 FILE_STEPS = {"configure/server_keys", "sealing/create_key", "sealing/token", "configure/snapshots", "configure/files"}
 # The temporary ssod of a recovery needs only these.
@@ -50,7 +50,6 @@ class Installation:
     directories: t.Sequence[Wanted] = ()
     check_mode: bool = False
     is_scratch: bool = False
-    starts_unchecked: bool = False
     manages_firewall: bool = False
     manages_selinux: bool = False
 
@@ -78,8 +77,6 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
         "install/venv": not is_installed,
         # No ssod runs yet that this could disturb, and the role pki needs the Python of this version.
         "version/switch": not host["current"],
-        "enrol/find_signer": is_new,
-        "rights/first_start": is_new,
         "install/predict": is_predicting,
     }
     return {
@@ -90,7 +87,6 @@ def install_plan(wanted: Installation) -> dict[str, t.Any]:
         "is_current": host["current"] in ("", wheels["directory"]),
         "is_predicting": is_predicting,
         "is_new": is_new,
-        "rights_check": ("off" if wanted.starts_unchecked else "on") if is_new else host["rights_check"],
     }
 
 

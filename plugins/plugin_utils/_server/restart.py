@@ -22,10 +22,10 @@ STAMP_OF_RELOAD = "/run/ssod.reloaded"
 def fingerprints(*, config: str, read_at_start: t.Sequence[str], read_at_reload: t.Sequence[str]) -> dict[str, dict[str, str]]:
     """For a `start` and for a `reload`: the `command` that prints the checksums of the files that ssod reads, and the `stamp` that keeps them.
 
-    Missing files are left out. A reload applies `check_rights`, so this line of `config` belongs to the second fingerprint.
+    Missing files are left out.
     """
-    at_start = f"grep -v ^check_rights {config} | sha256sum - {' '.join(read_at_start)}"
-    at_reload = f"sha256sum {' '.join(read_at_reload)}; grep ^check_rights {config}"
+    at_start = f"sha256sum {config} {' '.join(read_at_start)}"
+    at_reload = f"sha256sum {' '.join(read_at_reload)}"
     return {
         "start": {"command": f"{{ {at_start}; }} 2>/dev/null", "stamp": STAMP_OF_START},
         "reload": {"command": f"{{ {at_reload}; }} 2>/dev/null", "stamp": STAMP_OF_RELOAD},

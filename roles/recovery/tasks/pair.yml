@@ -33,7 +33,6 @@
           sha256: "{{ (_sso_dumped.__sso_dumped.stdout_lines | last).split()[0] }}"
         secret: "{{ _sso_pair_secret }}"
         proof: "{{ _sso_proof }}"
-        rights_checked: "{{ true in groups['sso_servers'] | map('extract', hostvars) | map(attribute='__sso_info.rights.ever_checked', default=false) }}"
       register: __sso_pair
 
     - name: Report

@@ -49,11 +49,6 @@
         chdir: /
       changed_when: true
 
-    - name: Check whether it has signed rows
-      ansible.builtin.shell: "cd / && {{ _sso_engine.signed }}"
-      register: __sso_signatures
-      changed_when: false
-
     - name: Copy what opens the backup to the host
       ansible.builtin.import_tasks: proof/openers.yml
 
@@ -73,6 +68,12 @@
           {{ ('_master.restore.explain_proof' | holdfast.sso._decide(
                 proof={'refused': __sso_recovery_proof.stderr ~ __sso_recovery_proof.stdout}, openers=_sso_opener, backup=_sso_recover_secret)).refused }}
       when: __sso_recovery_proof.rc != 0
+
+    - name: Refuse rows without signatures, unless they are to be adopted
+      holdfast.sso.refuse:
+        heading: the recovery was refused, and there is no environment yet
+        reasons: "{{ _sso_unsigned_reasons }}"
+      when: (__sso_recovery_proof.stdout | from_json).unsigned and not _sso_adopts
 
     - name: Check which of its groups exist here
       ansible.builtin.command:
@@ -112,10 +113,17 @@
 
     - name: Prepare it for the new servers
       ansible.builtin.command:
-        argv: "{{ _sso_opening + ['exec ' ~ _sso_words ~ ' --principals -', _sso_prover, 'database', 'recover'] + _sso_opened_with }}"
+        argv: >-
+          {{ _sso_opening + ['exec ' ~ _sso_words ~ ' --principals -', _sso_prover, 'database', 'recover'] + _sso_opened_with
+             + (['--adopt-rights'] if _sso_adopts else []) }}
         stdin: "{{ sso_recover_principals | holdfast.sso.as_dict | to_json }}"
       register: __sso_taken
       changed_when: true
+
+    - name: Show the adopted rights
+      holdfast.sso._report:
+        msg: "{{ ['these rights were adopted. Check them, and withdraw what you did not grant'] + (__sso_taken.stdout | from_json).adopted }}"
+      when: (__sso_taken.stdout | from_json).adopted | length > 0
 
     # If the run is interrupted, the next one needs this file. The last step of the recovery deletes it.
     - name: Record what was recovered
@@ -130,9 +138,6 @@
         _sso_recovered:
           proof: "{{ __sso_recovery_proof.stdout | from_json }}"
           taken: "{{ __sso_taken.stdout | from_json }}"
-          adopts: >-
-            {{ '_preflight.rights.dump_needs_adoption' | holdfast.sso._decide(dump=_sso_recover_dump, sha256=__sso_recovered_dump.stat.checksum,
-                 has_signatures=__sso_signatures.stdout != '0') }}
           began: "{{ _sso_recovery_began | float }}"
 
     - name: Give it its real name

@@ -33,7 +33,7 @@
   vars:
     _sso_possible_signers: ["{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"]
 
-- name: Show the rights that are not signed, and adopt those of a dump from before the check
+- name: Show the rights that are not signed, and adopt them if that is wanted
   ansible.builtin.include_role:
     name: holdfast.sso.server
     tasks_from: rights/adopt

@@ -117,5 +117,8 @@ _sso_words: >-
   "$0" "$@" --json {{ _sso_scratch }}/secret.age
   {{ ['--' ~ _sso_opener.kind ~ '-file "$CREDENTIALS_DIRECTORY"/'] | product(_sso_openers) | map('join') | join(' ') }}
 _sso_opened_with: ["--database", "{{ _sso_engine.url }}"]
-# Servers that sign rights have signed their own enrolments, or the switch of SSO.
-_sso_count_signatures: SELECT (SELECT count(signature) FROM server) + (SELECT count(signature) FROM environment)
+_sso_adopts: "{{ sso_adopt_rights | default(false) | bool }}"
+_sso_unsigned_reasons:
+  - the rows of this database are not signed, so the servers would reject them
+  - "if the old servers signed their rows, somebody has removed the signatures: use an older snapshot or dump"
+  - if you trust this one, run this again with -e sso_adopt_rights=true, and read the list of adopted rights

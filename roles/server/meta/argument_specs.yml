@@ -43,7 +43,7 @@ argument_specs:
         default: 10
       sso_adopt_rights:
         description:
-          - Whether to sign the rows of the SSO database that have no valid signature, although the environment has checked rights before.
+          - Whether to sign the rows of the SSO database that have no valid signature.
           - Give it with C(-e) for one run, after you have read the list of these rows. In an inventory, it would adopt every forged row.
         type: bool
         default: false

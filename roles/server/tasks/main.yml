@@ -57,6 +57,6 @@
         loop_var: _sso_due
         label: "{{ _sso_due.file }}"
 
-- name: Adopt the present rights once, and switch their check on
+- name: Adopt the rows that are not signed
   ansible.builtin.include_tasks: rights/adopt.yml
-  when: (_sso_rights_check == 'off' or sso_adopt_rights | bool) and not _sso_awaits_restore
+  when: sso_adopt_rights | bool and not _sso_awaits_restore

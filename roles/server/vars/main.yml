@@ -139,7 +139,6 @@ _sso_is_scratch: false         # the role recovery installs a temporary ssod
 _sso_installs_client: false    # the role client installs ssoctl, without the packages of ssod
 _sso_restores_database: false  # restore_database.yml has not filled the database yet
 _sso_awaits_restore: false     # recover.yml enrols the servers later, when it has restored the master secret
-_sso_starts_unchecked: false   # recover.yml adopts the rights later
 _sso_refusal_heading: refused  # only a playbook knows whether nothing was changed before a check
 _sso_is_added: "{{ sso_new_server | default('', true) != '' }}"
 _sso_possible_signers: "{{ '_preflight.rights.possible_signers' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars) }}"

@@ -43,8 +43,8 @@ def test_the_own_answers_of_the_fake_are_checked_too(rig: Rig, ssod: FakeSsod) -
 
 
 def test_a_test_can_say_that_an_answer_is_not_described(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.overrides["POST /v1/look"] = Undescribed(Problem(404, "no-such-path"), "a path that ssod lacks")
-    assert rig.run("server_info", everywhere=True)["everywhere"] is None
+    ssod.overrides["POST /v1/look"] = Undescribed(Problem(404, "no-such-path"), "a proxy answers instead of ssod")
+    assert rig.run("server_info", everywhere=True)["failed"]
 
 
 @pytest.mark.parametrize(

@@ -166,9 +166,9 @@ class ConfigReader(ServiceBase):
         return written
 
     def _may_have_lost_rows(self, application: Application) -> bool:
-        """Only the repository knows which row counts then. Without checks, a row has no state."""
+        """Only the repository knows which row counts then."""
         rights = self._node.rights
-        return not rights.is_checked or rights.lost_rows.is_likely or bool(rights.decisions.find_loss(application.name))
+        return rights.lost_rows.is_likely or bool(rights.decisions.find_loss(application.name))
 
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
         plaintexts: Plaintexts = {}

@@ -33,9 +33,8 @@ from ssod.errors import NoKeyring, NotFound, Rejected, RowNotTrusted
 
 
 class OpenedConfig(NamedTuple):
-    """`plaintexts` are the values that the check of the signature has decrypted. `state` is None while rights are not checked.
-    With `is_lost`, it is not from the database. `has_newer` means that the database has lost a newer version. `rank` is for readers
-    (client/rank.py).
+    """`plaintexts` are the values that the check of the signature has decrypted. With `is_lost`, `state` is not from the
+    database. `has_newer` means that the database has lost a newer version. `rank` is for readers (client/rank.py).
     """
 
     record: ConfigRecord
@@ -70,11 +69,10 @@ def _open(signer: RowSigner, row: SignedRow | StoredEntry, plaintexts: Plaintext
 
 
 def _open_stored(signer: RowSigner, stored: StoredEntry, owner: int) -> OpenedConfig:
-    plaintexts = signer.decrypt_values(CONFIGS, *stored) if signer.is_checked else {}
-    signature, state = signer.require(CONFIGS, *stored, plaintexts), None
-    if signature is not None:
-        rank = max(signature.signed_at, signer.decisions.settled)
-        state = RowState(signature.signed_at, rank, owner, Record(stored.version), SignedRow(dict(stored.row), stored.envelopes))
+    plaintexts = signer.decrypt_values(CONFIGS, *stored)
+    signed_at = signer.require(CONFIGS, *stored, plaintexts).signed_at
+    rank = max(signed_at, signer.decisions.settled)
+    state = RowState(signed_at, rank, owner, Record(stored.version), SignedRow(dict(stored.row), stored.envelopes))
     return _open(signer, stored, plaintexts, state)
 
 

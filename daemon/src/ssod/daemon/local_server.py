@@ -48,13 +48,12 @@ class LocalServer:
         policy = PolicyCache(AccessRepository(database), resources.database_executor, config.grants, revocation_list)
         state = ServerHaState(config.server.name, config.master.refresh_interval, since=clock.now())
         node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, policy.is_loaded)
-        node.rights.set_checked(config.check_rights)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
         self.renewal_watch = RenewalWatch(
             node, config.tls.certificate, RenewalRepository(database), disk, resources.database_executor
         )
         ssod_certificates = SsodCertificates(node, disk)
-        ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys, is_checked=config.check_rights)
+        ssod_certificates.configure(config.tls.server_keys, certificate.loaded.server_keys)
         self.peers = PeerClient(
             lambda: certificate.loaded.client,
             revocation_list.reject_revoked_certificate,

@@ -23,7 +23,6 @@ from ssod.daemon.loops import create_periodic_checks
 from ssod.daemon.pollers import DatabasePoller, KeyringPoller
 from ssod.daemon.resources import DaemonResources
 from ssod.daemon.schema_check import DatabaseSchemaCheck
-from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
 from ssod.errors import ConfigurationRefused, DatabaseUnavailable, SsodError
 from ssod.system import log, tls
 from ssod.system.memory import find_memory_problem, protect_memory
@@ -39,7 +38,7 @@ FIRST_SYNC_TIMEOUT = 10.0
 SLOW_MASTER_SECONDS = 1.0
 
 # The sections of the configuration that a reload applies. The others need a restart.
-RELOADABLE_CONFIG_SECTIONS = frozenset({"tls", "access", "master", "check_rights"})
+RELOADABLE_CONFIG_SECTIONS = frozenset({"tls", "access", "master"})
 
 
 class Daemon:
@@ -275,23 +274,15 @@ class Daemon:
             log.warning("these parts of the configuration need a restart", parts=need_restart)
         _log_config_warnings(config)
         self._server.certificate.replace(config.tls, material)
-        self._context.ssod_certificates.configure(config.tls.server_keys, material.server_keys, is_checked=config.check_rights)
+        self._context.ssod_certificates.configure(config.tls.server_keys, material.server_keys)
         self._apply_revocations()
         self._context.policy.set_configured_grants(config.grants)
-        await self._apply_check_rights(config.check_rights)
         self._dispatcher.invalidate_access()
         self._context.node.configure(create_node_settings(self._config.server, config.master))
         await self._server.peers.replace_connections()
         await self._endpoints.api.reload_tls(material.server)
         await self._context.ha.heartbeat.force_report()
         await self._keyring_poller.set_refresh_interval(config.master.refresh_interval)
-
-    async def _apply_check_rights(self, is_checked: bool) -> None:
-        context = self._context
-        if is_checked != context.node.rights.is_checked:
-            context.node.rights.set_checked(is_checked)
-            context.feed.invalidate([Change(kind) for kind in APPLICATION_CHANGE_KINDS])  # these copies were not checked
-            await context.ha.node_sync.sync_and_wait()
 
 
 def _log_config_warnings(config: Config) -> None:

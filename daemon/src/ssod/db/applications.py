@@ -182,8 +182,7 @@ class ApplicationCache:
                 self._known = {}
             for each in read_applications(connection, missing):
                 found[each.name] = each
-                # While rights are not checked, a server that does not sign may change the row.
-                if connection.signer.is_checked and each.rejected is None and each.name in missing:
+                if each.rejected is None and each.name in missing:
                     self._known[each.name] = stamps[each.name], each._replace(administrators=(), users=())
         return {name: _require_live(name, found.get(name)) for name in stamps}
 

@@ -10,6 +10,7 @@ from sqlalchemy import Engine, Executable, Row, event, func, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.newer_database import PeerEpoch, outdated_database_error
 from ssod.core.ha.own_environment import foreign_database_error
@@ -89,6 +90,10 @@ class Database:
     def use_rights(self, rights: RightsState) -> None:
         """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
         self.rights = rights
+
+    def use_keyring(self, keyring: Keyring) -> None:
+        """Check and sign rows with this keyring. This is for a program that is not a server."""
+        self.rights = RightsState(StandaloneHost(keyring))
 
     def new_signer(self) -> RowSigner:
         return RowSigner(self.rights)

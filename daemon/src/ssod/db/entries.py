@@ -103,7 +103,7 @@ def open_entry(
     """Check and decrypt an entry. A rejected one has no content, so that no rollback can sign what somebody has forged."""
     table, row = ENTRY_TABLES[kind], entry.row
     plaintexts = signer.decrypt_values(table, row, entry.envelopes, known or {})
-    cause = signer.inspect(table, row, entry.envelopes, plaintexts).cause if signer.is_checked else None
+    cause = signer.inspect(table, row, entry.envelopes, plaintexts).cause
     if cause not in {None, "outdated"}:
         return OpenedEntry({}, None, True)
     if signer.keyring is None or len(plaintexts) < len(entry.envelopes):

@@ -52,7 +52,7 @@ class ServerRepository(Repository):
 
     def enrol(self, name: str, address: str, may_become_master: bool, now: datetime) -> ServerRecord:
         """Enrol a server, or change its address and whether it may become the master. A server without a keyring cannot sign the
-        enrolment. If it checks rights, it raises NoKeyring instead of changing a signed one.
+        enrolment. It raises NoKeyring instead of changing a signed one.
         """
         values = {"name": name, "address": address, "may_become_master": may_become_master}
         query = select(t.server).where(t.server.c.name == name)

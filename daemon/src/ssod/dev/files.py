@@ -10,6 +10,7 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 
 import msgspec
+import tomli_w
 
 from ssod.db.migrations import migrate
 from ssod.dev.certificates import write_certificates
@@ -148,9 +149,5 @@ def write_config(
         "audit": {"file": directory / "audit.log", "journal": "nothing"},
         "local_api": {"listen": f"127.0.0.1:{openbao_port}" if openbao_port else ""},
     }
-    lines = [b"check_rights = true"]
-    for section, settings in sections.items():
-        lines.append(f"[{section}]".encode())
-        lines += [f"{key} = ".encode() + msgspec.json.encode(value, enc_hook=str) for key, value in settings.items()]
-    write_atomically(directory / CONFIG_FILE, b"\n".join(lines) + b"\n")
+    write_atomically(directory / CONFIG_FILE, tomli_w.dumps(msgspec.to_builtins(sections, enc_hook=str)).encode())
     return address

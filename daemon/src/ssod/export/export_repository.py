@@ -65,7 +65,7 @@ def _live_rows_with_values(
         row_id = table.row_id(row)
         if (application := applications.get(row_id.key[0])) is None:
             yield row_id.key, None, {}
-        elif signer.is_checked and (cause := signer.report(table, row, verdict).cause) is not None:
+        elif (cause := signer.report(table, row, verdict).cause) is not None:
             raise signer.refusal(row_id, cause)
         else:
             yield row_id.key, row, application.omit_deleting_fields(signer.omit_removed_fields(table, row, values))

@@ -98,7 +98,7 @@ def _read_with_values(
         values[table.row_id(value._mapping)][value.field] = value.envelope
     for row in read_rows_by_keys(connection, table.table, keys):
         row_id = table.row_id(row._mapping)
-        is_doubtful = signer.is_checked and signer.inspect(table, row._mapping, values[row_id]).cause is not None
+        is_doubtful = signer.inspect(table, row._mapping, values[row_id]).cause is not None
         # A server may have written the row between the two statements.
         if is_doubtful and (again := read_row_with_values(connection, table, row_id.key)):
             signer.require(table, *again)

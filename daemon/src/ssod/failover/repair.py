@@ -144,7 +144,7 @@ class RepairService(ServiceBase):
             await self._write_back_losses(permit)
         highest_rank = 0
         newer, rows, is_accepting = NewerRows(), [], False
-        has_rights = node.rights.is_checked and node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
+        has_rights = node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
         if has_rights and node.settings.may_become_master:
             # Before the servers accept the database, so that no program gets an older row that a copy can replace.
             newer, highest_rank = await self._copies.run(permit, dry_run=not is_restoring)

@@ -47,7 +47,7 @@ class RepairRepository(Repository):
     def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
         with self._database.read_only_connection() as connection:  # no index has these, so search before the lock
-            signing = {key for key in plan.pruned if connection.signer.is_checked and _has_signed(connection, key)}
+            signing = {key for key in plan.pruned if _has_signed(connection, key)}
         with master_transaction(self._database, server, epoch) as (connection, environment):
             _restore_master_key_rows(connection, environment, plan.keys, plan.current, now)
             if plan.backup is not None:

@@ -222,7 +222,7 @@ class HistoryRepository(Repository):
             application, current = read_live_application(connection, entry.application), read_current_version(connection, entry)
             if current in versions and not include_current:
                 raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
-            if entry.kind == "config" and connection.signer.is_checked:
+            if entry.kind == "config":
                 _withdraw_versions(connection, application, entry, versions)
             return destroy_versions(connection, application, entry, versions, author)
 

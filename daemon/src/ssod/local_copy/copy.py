@@ -95,7 +95,7 @@ class LocalCopy:
 
     @property
     def is_usable(self) -> bool:
-        return self.header is not None and self._node.rights.is_checked and self._node.keyring is not None
+        return self.header is not None and self._node.keyring is not None
 
     @property
     def has_newer_rows(self) -> bool:
@@ -233,8 +233,8 @@ class LocalCopy:
     def problem(self) -> str | None:
         """Why this server cannot serve from its copy, or None."""
         node = self._node
-        if not self.is_kept or not node.rights.is_checked:
-            return f"it keeps no local copy{' while rights are not checked' * self.is_kept}"
+        if not self.is_kept:
+            return "it keeps no local copy"
         if self.is_removed:
             return "it was removed from the environment, and its local copy is destroyed"
         if self.header is None or (self.header.stamp is None and self.current_at is None):

@@ -121,7 +121,7 @@ class CopyFollower(ServiceBase):
             copy.mark_attached()
         await copy.check_file()
         can_read = node.view.environment is not None and not copy.is_database_lost and node.keyring is not None
-        if not copy.is_kept or copy.is_removed or not node.rights.is_checked or (copy.header is None and not can_read):
+        if not copy.is_kept or copy.is_removed or (copy.header is None and not can_read):
             self._backlog.finish(self._backlog.announced, self._backlog.announced_roles, ())
             self._known.clear()
             return False

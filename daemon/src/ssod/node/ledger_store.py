@@ -92,9 +92,8 @@ class LedgerStore:
         if environment != node.ledger.environment:
             ledgers = (node.ledger, *self._other_ledgers)
             self._other_ledgers = [each for each in ledgers if each.environment not in {"", environment}]
-        # Before the first secret, a server has nothing to check.
-        has_checked_rights = node.rights.is_checked and keyring is not None
-        ledger = merge_ledgers(ours, replace(stored.ledger, records=(), has_checked_rights=has_checked_rights))
+        # After a downgrade, this flag keeps the site.yml of 0.5.0 from adopting rows unasked.
+        ledger = merge_ledgers(ours, replace(stored.ledger, records=(), has_checked_rights=keyring is not None))
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(
                 each for each in new if is_authentic_ledger_record(each, stored.tags[each], keyring, ledger.retired_key_ids)

@@ -14,14 +14,14 @@ class PeerAuthenticator(ServiceBase):
     async def authenticate(self, request: Request, *, accept_any_ssod: bool = False) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers.
 
-        With `accept_any_ssod`, it need not be enrolled, if this server can tell the certificates of ssod from others.
+        With `accept_any_ssod`, it need not be enrolled.
         """
         peer = await self.require_ssod(request)
         name = self._find_enrolled_name(peer)
         if name is None:
             await self._node_sync.sync()
             name = self._find_enrolled_name(peer)
-        if name is None and accept_any_ssod and self._node.rights.is_checked:
+        if name is None and accept_any_ssod:
             name = peer.name
         if name is None:
             raise NotEnrolled(f"{peer.name} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")

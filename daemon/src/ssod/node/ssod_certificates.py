@@ -16,16 +16,14 @@ NEXT_STEP = "if this is the certificate of ssod, run renew_certificates.yml"
 
 
 class SsodCertificates:
-    """Without `is_checked`, every certificate counts, because servers of an older version have neither the mark nor the list."""
-
     def __init__(self, node: Node, disk: BlockingExecutor) -> None:
         self._node = node
         self._disk = disk
-        self.configure("", None, is_checked=False)
+        self.configure("", None)
 
-    def configure(self, path: str, listed: ServerKeys | None, *, is_checked: bool) -> None:
+    def configure(self, path: str, listed: ServerKeys | None) -> None:
         """`listed` is the content of the file at `path`."""
-        self._path, self._listed, self._is_checked = path, listed, is_checked
+        self._path, self._listed = path, listed
         self._rows: object = None
         self._server_names: frozenset[str] = frozenset()
 
@@ -36,7 +34,7 @@ class SsodCertificates:
         # The playbooks list a new key on all servers before its owner uses it, and do not reload them.
         with suppress(OSError, ConfigurationRefused):  # keep the present list. TimeoutError is an OSError
             async with asyncio.timeout(READ_TIMEOUT):
-                self.configure(self._path, await self._disk(read_server_keys, self._path), is_checked=self._is_checked)
+                self.configure(self._path, await self._disk(read_server_keys, self._path))
         if problem := self._find_problem(certificate):
             raise NotEnrolled(f"the certificate of {name} is not that of ssod: {problem}", next_step=NEXT_STEP)
 
@@ -56,4 +54,4 @@ class SsodCertificates:
         return peer.name.lower() in self._server_names
 
     def _find_problem(self, certificate: PresentedCertificate) -> str | None:
-        return ssod_certificate_problem(certificate, self._listed) if self._is_checked else None
+        return ssod_certificate_problem(certificate, self._listed)

@@ -85,7 +85,7 @@ class DatabaseView:
 
     def roster_basis(self) -> object:
         """What decides whether the signature of an enrolment is valid, besides the row."""
-        return self._rights.signing_key_ids(), self.lost_changes.needed, self._rights.withdrawals, self._rights.is_checked
+        return self._rights.signing_key_ids(), self.lost_changes.needed, self._rights.withdrawals
 
     def known_roster(self) -> str | None:
         """The roster of the present list of servers. None if the list must be read again, even if it has not changed."""
@@ -94,7 +94,7 @@ class DatabaseView:
     def may_get_keyring(self, name: str) -> bool:
         """A server that cannot check an enrolment may talk to that server to get the secret, but gives none away."""
         server = self.enrolled.get(name)
-        return server is not None and (server.is_signed is True or not self._rights.is_checked)
+        return server is not None and server.is_signed is True
 
     def believes(self, name: str, offered: Keyring | None) -> bool:
         """Whether to take the ledger and the keyring `offered` from a server. Its secrets could sign rights.
@@ -111,8 +111,7 @@ class DatabaseView:
         """Leave out the servers whose removal is in the ledger, and those whose enrolment no server has signed."""
         suspects = {each.subject for each in self.ledger.records} & self.listed.keys()
         removed = {name for name in suspects if self.ledger.has_removed_server(name, self.listed[name].enrolled_at)}
-        if self._rights.is_checked:
-            removed |= {name for name, server in self.listed.items() if server.is_signed is False}
+        removed |= {name for name, server in self.listed.items() if server.is_signed is False}
         before, self.enrolled = self.enrolled, {name: server for name, server in self.listed.items() if name not in removed}
         if before.keys() - self.enrolled.keys():
             self._on_server_removed()

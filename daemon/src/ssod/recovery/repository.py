@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, delete, func, insert, select, update
+from sqlalchemy import Connection, delete, exists, func, insert, select, update
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.durations import format_timestamp
@@ -62,6 +62,15 @@ class RecoveryRepository(Repository):
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
             changed_at = connection.scalar(select(func.max(t.history.c.at)))
         return DumpContent(configs, mappings, servers, format_timestamp(from_microseconds(changed_at)) if changed_at else None)
+
+    def is_unsigned(self) -> bool:
+        """Whether the data is from servers that did not sign their rows. Single rows without a signature do not count."""
+        with self._database.read_only_connection() as connection:
+            switch = connection.execute(select(t.environment.c.signature, t.environment.c.disabled_at)).one()
+            has_signed_server = connection.scalar(select(exists().where(t.server.c.signature.is_not(None))))
+        # The first secret signs the switch of SSO. Only `ssoctl sso disable` on a server without the keyring leaves it unsigned.
+        was_disabled_without_keyring = switch.disabled_at is not None and has_signed_server
+        return switch.signature is None and not was_disabled_without_keyring
 
     def count_values_by_app_and_key(self) -> list[ValueCountByAppAndKey]:
         result: list[ValueCountByAppAndKey] = []

@@ -71,6 +71,7 @@ def verify_dump_against_backup(repository: RecoveryRepository, revision: str, ke
         repository.list_principals(),
         repository.check_old_versions(matching, sample),
         content,
+        repository.is_unsigned(),
     )
 
 
@@ -96,6 +97,16 @@ def _fit_keyring_to_database(environment: Environment, keyring: Keyring, used_ke
             conditions=failed or ["the database's current key is not in the backup"],
         )
     return matching
+
+
+def require_signed_data(repository: RecoveryRepository) -> None:
+    """Raises RestoreRefused if new servers would reject all rows."""
+    if repository.is_unsigned():
+        raise RestoreRefused(
+            "the rows of this database are not signed, so the servers would reject them",
+            next_step="if the old servers signed their rows, somebody has removed the signatures: use an older copy."
+            " If you trust this one, add --adopt-rights",
+        )
 
 
 def take_over_restored_database(

@@ -16,8 +16,11 @@ from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
 from ssod.db.schema_version import find_schema_incompatibility
 from ssod.errors import DatabaseSchemaRefused
+from ssod.node.keyring_store import with_database_current_key
+from ssod.recovery.adoption import adopt_all_rows
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import take_over_restored_database, verify_dump_against_backup
+from ssod.recovery.service import require_signed_data, take_over_restored_database, verify_dump_against_backup
+from ssod.rights.repository import RightsRepository
 from ssod.schemas.recovery import TakeOverReport, VerificationReport
 from ssod.secret.backup import BackupDecryptionKey, decrypt_backup
 from ssod.system.worker_process import serve_requests
@@ -25,7 +28,7 @@ from ssod.system.worker_process import serve_requests
 
 class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     """`url` is the address of the restored database. `renamed` has new names for principals. Only the act "take over" uses
-    `renamed`. Only "prove" uses `ledgers`, which are those of existing servers.
+    `renamed` and `adopts`. Only "prove" uses `ledgers`, which are those of existing servers.
     """
 
     act: Literal["prove", "take over"]
@@ -34,6 +37,7 @@ class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     opener: BackupDecryptionKey
     sample: int = 0
     renamed: dict[str, str] = {}
+    adopts: bool = False
     ledgers: list[Ledger] | None = None
 
 
@@ -52,8 +56,12 @@ def _handle_recovery_request(request: RecoveryRequest) -> VerificationReport | T
                 environment = repository.read_environment()
                 match_ledgers(request.ledgers, environment.id, environment.canaries)
             return verify_dump_against_backup(repository, version.revision or "", keyring, request.sample)
+        if not request.adopts:
+            require_signed_data(repository)
         result = take_over_restored_database(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
-        return TakeOverReport(keyring.environment, result.epoch, result.removed_servers, result.moved)
+        database.use_keyring(with_database_current_key(keyring, repository.read_environment()))
+        adopted = adopt_all_rows(RightsRepository(database)) if request.adopts else []
+        return TakeOverReport(keyring.environment, result.epoch, result.removed_servers, result.moved, adopted)
     finally:
         database.dispose()
 

@@ -38,8 +38,7 @@ class AdoptionService(ServiceBase):
         cursor = _Cursor(0, ()) if after is None else _parse_cursor(after)
         keyring, table = self._node.keyring_for_decryption(), _TABLES[cursor.table]
         page = await self._executor(self._repository.check_page, table, cursor.key or None, ADOPTION_PAGE_ROWS)
-        # An application that ssod cannot read must be written again or deleted.
-        rows = [each for each in page.failed if dry_run or table is not APPLICATIONS or is_well_formed_application(each.row)]
+        rows = page.failed if dry_run else select_adoptable(table, page.failed)
         if rows and not dry_run:
             self._node.view.lost_changes.raise_if_secret_retired(keyring)
             # There may be a million configurations and mappings, so a page of them gets one line.
@@ -52,7 +51,12 @@ class AdoptionService(ServiceBase):
                 await self._policy.reload()
         following = _Cursor(cursor.table, page.last) if page.last is not None else _Cursor(cursor.table + 1, ())
         text = msgspec.json.encode(following).decode() if following.table < len(_TABLES) else None
-        return AdoptedRows(checked=page.checked, rows=[_rejected_row_answer(table, each) for each in rows], next=text)
+        return AdoptedRows(checked=page.checked, rows=[rejected_row_answer(table, each) for each in rows], next=text)
+
+
+def select_adoptable(table: SignedTable, failed: Iterable[InspectedRow]) -> list[InspectedRow]:
+    """Leave out an application that ssod cannot read. It must be written again or deleted."""
+    return [each for each in failed if table is not APPLICATIONS or is_well_formed_application(each.row)]
 
 
 def _parse_cursor(text: str) -> _Cursor:
@@ -66,7 +70,7 @@ def _parse_cursor(text: str) -> _Cursor:
     return cursor
 
 
-def _rejected_row_answer(table: SignedTable, failed: InspectedRow) -> RejectedRow:
+def rejected_row_answer(table: SignedTable, failed: InspectedRow) -> RejectedRow:
     row, cause = table.row_id(failed.row), failed.verdict.cause or "unchecked"
     grants = [each.encode(errors="replace").decode() for each in _describe_grants(row.table, failed.row)]
     return RejectedRow(table=row.table, name="/".join(row.key), cause=cause, grants=grants)

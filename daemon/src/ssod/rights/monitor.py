@@ -77,7 +77,7 @@ class RightsMonitor(ServiceBase):
         self._feed.invalidate([Change(kind, name) for name in removed for kind in ("config", "mapping")])
         if new:
             await self._ledger_sync.publish_withdrawals()
-        if not self._rights.is_checked or not (new or has_new_keys or is_decided):
+        if not (new or has_new_keys or is_decided):
             return
         # Somebody may have put a row back before the withdrawal arrived here.
         parts = [right.split("/") for right in new]
@@ -114,7 +114,7 @@ class RightsMonitor(ServiceBase):
             await self.check_if_due()
 
     async def check_if_due(self) -> None:
-        if not self._rights.is_checked or self._node.keyring is None or self._node.view.environment is None:
+        if self._node.keyring is None or self._node.view.environment is None:
             return
         if self._check_task is None or self._check_task.done():
             if self._node.clock.monotonic() < self._next_check_at:
@@ -146,7 +146,7 @@ class RightsMonitor(ServiceBase):
 
     def invalidate(self, change: Change) -> None:
         """If this server has seen a row, it must learn of each newer version, even if no program reads that."""
-        if not self._rights.is_checked or change.kind not in {"config", "mapping"}:
+        if change.kind not in {"config", "mapping"}:
             return
         if not change.name or self._rights.seen(RowId(change.kind, (change.application, change.name))) is not None:
             self._changes.add((transaction_of(change), change))

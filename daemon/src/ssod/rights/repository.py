@@ -79,7 +79,7 @@ class RightsRepository(Repository):
                     self._database.rights.clear_rejections([row])
 
     def check_page(self, table: SignedTable, after: Key | None, limit: int) -> InspectedPage:
-        """Check up to `limit` rows after the key `after`, even if the server does not check rights."""
+        """Check up to `limit` rows after the key `after`."""
         failed, checked, size = [], 0, 0
         with index_scan_transaction(self._database) as connection:
             rows = read_rows_after_key(connection, table.table, table.key_columns, after, limit)

@@ -33,7 +33,7 @@ class DumpContent(msgspec.Struct, frozen=True):
 
 class VerificationReport(msgspec.Struct, frozen=True):
     """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
-    higher.
+    higher. `unsigned`: the servers of this database did not sign their rows, so a recovery must adopt them.
     """
 
     environment_id: str
@@ -50,10 +50,14 @@ class VerificationReport(msgspec.Struct, frozen=True):
     principals: list[str]
     old_versions: OldVersionReport
     content: DumpContent
+    unsigned: bool
 
 
 class TakeOverReport(msgspec.Struct, frozen=True):
+    """`adopted` describes the rows that were signed, for people."""
+
     environment_id: str
     epoch: int
     removed_servers: list[str]
     moved_mappings: int
+    adopted: list[str]

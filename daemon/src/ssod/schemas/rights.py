@@ -7,7 +7,7 @@ from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer
 
 
 class RightsStatus(ApiAnswer, frozen=True, kw_only=True):
-    """`checked`: this server checks the signatures of rows. `ever_checked`: some server of the environment has done so.
+    """`checked` is always true. `ever_checked`: some server of the environment has had the keyring, and has checked rows.
     `rejected`: how many rows this server rejects. `put_back` of them are signed, but older than what it knows.
     """
 

@@ -153,16 +153,15 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     standbys: list[Candidate] | None = None
     takeovers: Takeovers | None = None
     rollback: Rollback | None = None
-    rights: RightsStatus | None = None
+    rights: RightsStatus
     snapshots: SnapshotStatus | None = None
     local_copy: LocalCopy | None = None
     forgotten_changes: ForgottenChanges = msgspec.field(default_factory=ForgottenChanges)
 
 
 def describe_copy_concerns(status: Status) -> list[str]:
-    """A server that does not check rights has no copy, but it already has a warning about the rights."""
     copy = status.local_copy
-    if copy is None or status.rights is None or not status.rights.checked:
+    if copy is None:
         return []
     problems = [] if copy.works else [f"it would not work without the database, because {copy.problem}"]
     losses = [f"the SSO database has lost {LOST_CHANGES}"] if copy.newer_rows or copy.awaits_decision else []

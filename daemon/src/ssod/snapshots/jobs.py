@@ -29,7 +29,6 @@ class Make(msgspec.Struct, frozen=True, tag=True):
     key_file: str
     environment: str
     server: str
-    rights_checked: bool
     directory: str
     spare_directory: str
     previous: Checkpoint | None = None
@@ -79,7 +78,6 @@ class Standby(msgspec.Struct, frozen=True, tag=True):
     name: str
     address: str
     tls: TlsConfig
-    checks_rights: bool
     revoked_keys: frozenset[str]
 
 

@@ -252,7 +252,6 @@ class SnapshotScheduler(ServiceBase):
             self._settings.key_file,
             self._settings.environment,
             config.server.name,
-            node.rights.is_checked or node.ledger.has_checked_rights,
             str(own_directory(config)),
             f"{config.server.socket}.snapshots",
             self._checkpoint,

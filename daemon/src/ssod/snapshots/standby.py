@@ -40,7 +40,7 @@ class StandbyClient(http.client.HTTPConnection):
         self.sock = create_client_tls_context(standby.tls).wrap_socket(self.sock, server_hostname=standby.name)
         self.sock.settimeout(ANSWER_TIMEOUT)
         peer = identify_tls_peer(self.sock)
-        problem = ssod_certificate_problem(peer, read_server_keys(standby.tls.server_keys)) if standby.checks_rights else None
+        problem = ssod_certificate_problem(peer, read_server_keys(standby.tls.server_keys))
         if problem := "it is revoked" if peer.key in standby.revoked_keys else problem:
             raise SnapshotFailed(f"its certificate is not trusted: {problem}", next_step="run renew_certificates.yml")
 

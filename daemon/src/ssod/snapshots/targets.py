@@ -33,7 +33,7 @@ def find_targets(config: Config, settings: SnapshotsConfig, context: ServiceCont
     """The places by their names."""
     node, revoked = context.node, frozenset(context.revocation_list.revoked_keys)
     targets: dict[str, Storage | Standby] = {
-        server_place(name): Standby(name, server.address, config.tls, node.rights.is_checked, revoked)
+        server_place(name): Standby(name, server.address, config.tls, revoked)
         for name, server in node.view.enrolled.items()
         if server.may_become_master and node.view.may_get_keyring(name)
     }

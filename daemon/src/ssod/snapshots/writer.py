@@ -110,7 +110,7 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
                 job.expiry_paused or abs(moment.timestamp() - job.expected_time) > CLOCK_TOLERANCE.total_seconds(),
             )
             file = SnapshotFileWriter(draft, about, directory.check_room)
-            start = Start(about, job.rights_checked, key.recipients, msgspec.Raw(job.keyring))
+            start = Start(about, rights_checked=True, recipients=key.recipients, keyring=msgspec.Raw(job.keyring))
             write_content(_read_lines(connection, start, rows, limit), recipients, file.write)
         header = file.finish()
         try:

@@ -61,7 +61,7 @@ class _NodeMetricsCollector(Collector):
                 "How many master secrets this server lacks.",
                 len(node.view.lost_changes.missing_key_ids(node.keyring)),
             ),
-            ("ssod_rights_checked", "Whether this server checks the signatures of rights.", node.rights.is_checked),
+            ("ssod_rights_checked", "Always 1: every server checks the signatures of rights.", True),
             ("ssod_rows_rejected", "How many rows of the SSO database this server rejects.", len(node.rights.problems)),
             (
                 "ssod_backed_up",

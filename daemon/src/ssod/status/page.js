@@ -235,7 +235,6 @@ function showServer(page) {
     ["not fit as master", server.unfit.length ? `${SIGNS.warning} ${server.unfit.join("; ")}` : null],
     ["certificate", `until ${clock(server.certificate_expires_at)}, ${left}${certificate.revoked ? ", REVOKED" : ""}`],
     ["database", `${database.kind}, ${database.reachable ? "reachable" : `${SIGNS.alarm} NOT reachable: ${database.detail ?? "not asked yet"}`}`],
-    ["rights", rights.checked ? "checked" : `${SIGNS.warning} NOT checked: whoever can write to the SSO database can get values and the keyring`],
     ["rows rejected", rights.rejected > rights.put_back ? `${SIGNS.alarm} ${rights.rejected - rights.put_back}: see ssoctl rights check` : null],
     ["database has lost", rights.put_back || copy?.newer_rows || copy?.awaits_decision ? `${SIGNS.alarm} changes of values or rights: see docs/runbooks/rolled-back.md` : null],
     ["ssod", server.version],

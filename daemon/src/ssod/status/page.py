@@ -97,7 +97,6 @@ class StatusPage(ServiceBase):
             node.view.ledger_problem,
             node.view.lost_changes.describe(node.keyring),
             node.rights.problems,
-            node.ledger.has_checked_rights and not node.rights.is_checked,
             node.health.certificate_warning(),
             node.certificate.renewal_problem,
             health_messages.secret_age_warning(node.keyring, node.clock.now()),

@@ -162,7 +162,7 @@ class StatusReporter(ServiceBase):
             takeovers=takeovers_answer(node),
             rollback=self._rollback_status(),
             rights=RightsStatus(
-                checked=node.rights.is_checked,
+                checked=True,
                 ever_checked=node.ledger.has_checked_rights,
                 rejected=len(problems := node.rights.problems),
                 put_back=sum(each in PUT_BACK_CAUSES for each in problems.values()),

@@ -47,12 +47,18 @@ def test_check_warns_about_an_unknown_group(ssoctl: Ssoctl, file: Path) -> None:
             '[master]\npromotion = "auto"\n[access]',
             "master.promotion must be one of the allowed values: manual, automatic",
         ),
+        ("[server]", "check_rights = false\n[server]", "check_rights: the check cannot be switched off; remove this line"),
     ],
 )
 def test_check_explains_each_mistake(ssoctl: Ssoctl, file: Path, right: str, wrong: str, expected: str) -> None:
     file.write_text(file.read_text().replace(right, wrong, 1))
     result = ssoctl("check", file)
     assert (result.code, expected in result.err) == (2, True), result.err
+
+
+def test_check_accepts_the_key_that_a_downgrade_needs(ssoctl: Ssoctl, file: Path) -> None:
+    file.write_text("check_rights = true\n" + file.read_text())
+    assert ssoctl("check", file).code == 0
 
 
 def test_check_reports_every_problem_without_the_password(ssoctl: Ssoctl, file: Path) -> None:

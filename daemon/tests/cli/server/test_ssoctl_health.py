@@ -33,7 +33,10 @@ def status_with(**changed: Any) -> dict[str, Any]:
 
 
 def servers_with_silent_standby() -> list[dict[str, Any]]:
-    return [server_document("s1", last_seen=NOW), server_document("s2", last_seen="2026-01-01T00:00:00Z", may_become_master=True)]
+    return [
+        server_document("s1", last_seen=NOW),
+        server_document("s2", last_seen="2026-01-01T00:00:00Z", standing="silent", may_become_master=True),
+    ]
 
 
 def servers_with_old_key() -> list[dict[str, Any]]:
@@ -60,7 +63,7 @@ def servers_with_old_key() -> list[dict[str, Any]]:
             "cannot be reached: gone",
         ),
         (status_document() | {"environment": {"id": "x", "epoch": 3, "current_key_id": KEY}}, 2, "has no verified backup"),
-        (status_with(servers=servers_with_silent_standby()), 1, "not heard of: s2; no standby could be promoted"),
+        (status_with(servers=servers_with_silent_standby()), 1, "not heard of: s2"),
         (status_with(servers=servers_with_old_key()), 1, "a different key id on s2"),
         (status_with(standbys=[{"name": "s2", "fit": True}]), 0, "SSO OK"),
         (status_with(standbys=[{"name": "s2", "fit": False}]), 1, "no standby could be promoted"),
@@ -154,7 +157,10 @@ def test_check_health_replaces_line_ends_and_bars_in_messages(fake: FakeSsod, ss
 
 
 def test_check_health_names_ten_silent_servers_and_counts_the_rest(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    silent = [server_document(f"s{number:03}", last_seen="2026-01-01T00:00:00Z", may_become_master=False) for number in range(200)]
+    silent = [
+        server_document(f"s{number:03}", last_seen="2026-01-01T00:00:00Z", standing="silent", may_become_master=False)
+        for number in range(200)
+    ]
     fake.answers["GET /v1/status"] = status_with(servers=[*silent, server_document("s1", last_seen=NOW)])
     out = ssoctl("check-health").out
     assert "not heard of: s000, s001, " in out

@@ -144,9 +144,7 @@ def test_adopt_prints_what_it_signed_before_an_error(fake: FakeSsod, ssoctl: Sso
 @pytest.mark.parametrize(
     ("rights", "line", "health"),
     [
-        ({}, "rights checked", "SSO OK"),
-        ({"checked": False, "ever_checked": False}, "Upgrade all servers and run site.yml", "SSO OK"),
-        ({"checked": False}, "RIGHTS NOT CHECKED", "SSO WARNING - rights are not checked"),
+        ({}, "attached", "SSO OK"),
         ({"rejected": 2, "sentence": "2 rows fail"}, "ROWS REJECTED 2: see `ssoctl rights check`", "SSO CRITICAL - 2 rows fail"),
     ],
 )

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-from datetime import UTC, datetime
 
 import msgspec
 from fake_ssod import FakeSsod, Reply, ok, problem
@@ -33,8 +32,7 @@ def test_status_exits_with_code_5_while_detached(fake: FakeSsod, ssoctl: Ssoctl)
 def test_status_shows_a_server_without_recent_reports_as_silent(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """A server that died cannot report it. Its last report was "attached", but it must be shown as silent."""
     document = status_document()
-    now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    document["servers"] = [server_document("dead"), server_document("live", last_seen=now)]
+    document["servers"] = [server_document("dead", standing="silent"), server_document("live")]
     fake.answers["GET /v1/status"] = document
     lines = {line.split()[0]: line for line in ssoctl("status").out.splitlines() if ".example:7443" in line}
     assert " SILENT " in lines["dead"]

@@ -20,6 +20,12 @@
           {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_recover_snapshot, variable='sso_recover_snapshot',
                fetch=__sso_snapshot_fetch, proof=_sso_proof) }}
 
+    - name: Refuse rows without signatures, unless they are to be adopted
+      holdfast.sso.refuse:
+        heading: the recovery was refused, and nothing was changed
+        reasons: "{{ _sso_unsigned_reasons }}"
+      when: _sso_proof.proof.unsigned and not _sso_adopts
+
     - name: Show which snapshot is recovered
       holdfast.sso._report:
         msg: "recovering from {{ _sso_source }}, which has the data of {{ _sso_fetched.taken_at | default('') }}"

@@ -79,3 +79,10 @@
   vars:
     _sso_revoked_certificates: "{{ __sso_departed.results | default([]) | map(attribute='server.revoked') | flatten }}"
   when: sso_database_engine == 'postgresql' and _sso_revoked_certificates | length > 0
+
+# After the repair, which has taken the withdrawn rights out of the signed rows.
+- name: Adopt the rows that are not signed
+  ansible.builtin.include_role:
+    name: holdfast.sso.server
+    tasks_from: rights/adopt
+  when: _sso_adopts

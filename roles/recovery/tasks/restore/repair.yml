@@ -1,18 +1,9 @@
 ---
-- name: Ask the master for its version
-  holdfast.sso.server_info:
-    caller: "{{ _sso_restored_operator }}"
-  delegate_to: "{{ _sso_restored_master }}"
-  run_once: true
-  register: __sso_repairing
-
 - name: Write back the rotations, revocations, withdrawals and newer rows that the servers have
   ansible.builtin.command:
-    argv: "{{ ['/usr/sbin/runuser', '-u', _sso_restored_operator, '--', _sso_ssoctl, 'database', 'repair', '--json'] + _sso_options }}"
+    argv: [/usr/sbin/runuser, -u, "{{ _sso_restored_operator }}", --, "{{ _sso_ssoctl }}", database, repair, --json,
+           --newer-rows, "{{ _sso_restore.newer_rows | default('restore') }}"]
     chdir: /
-  vars:
-    # Release 0.2.0 lacks the option. The playbook upgrades such a master, and then repairs again.
-    _sso_options: "{{ [] if __sso_repairing.server.version is match('0[.]2[.]') else ['--newer-rows', _sso_restore.newer_rows | default('restore')] }}"
   delegate_to: "{{ _sso_restored_master }}"
   run_once: true
   register: __sso_written_back

@@ -6,7 +6,6 @@ _sso_engine:
   url: "{{ _sso_postgresql_url }}"
   present: >-
     {{ _sso_psql }} --dbname=sso --command="SELECT 'recovered' WHERE to_regclass('environment') IS NOT NULL"
-  signed: "{{ _sso_psql }} --dbname=sso_recovery --command='{{ _sso_count_signatures }}'"
   restore: |
     {{ _sso_psql }} --dbname=postgres --command='DROP DATABASE IF EXISTS sso_recovery WITH (FORCE)'
     {{ _sso_psql }} --dbname=postgres --command="CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF8' {{ _sso_recovery_locale }}"

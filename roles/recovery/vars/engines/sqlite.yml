@@ -5,10 +5,6 @@ _sso_engine:
   properties: ["ReadWritePaths={{ _sso_state }}"]
   url: "sqlite:///{{ _sso_state }}/sso.db.recovery"
   present: "{ [ ! -e {{ _sso_state }}/sso.db ] || echo recovered; }"
-  signed: >-
-    /usr/sbin/runuser -u {{ _sso_user }} -- /opt/ssod/current/bin/python -I -c
-    'import sqlite3, sys; db = sqlite3.connect(sys.argv[1]); print(*db.execute(sys.argv[2]).fetchone()); db.close()'
-    {{ _sso_state }}/sso.db.recovery '{{ _sso_count_signatures }}'
   restore: |
     install --directory --owner={{ _sso_user }} --group={{ _sso_user }} --mode=0700 {{ _sso_state }}
     rm -f {{ _sso_state }}/sso.db.recovery*

@@ -12,16 +12,13 @@
       - install/directories  # if one is missing, or has other permissions
       - install/venv         # if this build is not installed completely
       - version/switch       # if no version is the current one yet
-      - enrol/find_signer    # on a new server
-      - rights/first_start   # on a new server
       - install/predict      # in check mode, if the steps of tasks/main.yml cannot run on this host yet
   ansible.builtin.include_tasks:
     file: "{{ _sso_due.file }}"
     apply:
       when: inventory_hostname in _sso_due.hosts
   loop: >-
-    {{ '_server.plan.server_steps' | holdfast.sso._decide(names=ansible_play_batch, hostvars=hostvars, variable='_sso_installation',
-         has_signer=_sso_possible_signers | length > 0, order=_sso_contents) }}
+    {{ '_server.plan.server_steps' | holdfast.sso._decide(names=ansible_play_batch, hostvars=hostvars, variable='_sso_installation', order=_sso_contents) }}
   loop_control:
     loop_var: _sso_due
     label: "{{ _sso_due.file }}"

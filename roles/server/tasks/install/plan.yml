@@ -24,7 +24,6 @@
     # Other hosts and other roles read these.
     _sso_version_before: "{{ _sso_decided.version_before }}"
     _sso_installed_in: "{{ _sso_root }}/{{ _sso_decided.wheels.directory }}"
-    _sso_rights_check: "{{ _sso_decided.rights_check }}"
     _sso_is_unconfigured: "{{ _sso_decided.is_new }}"
     _sso_is_predicting: "{{ _sso_decided.is_predicting }}"
     _sso_reason_to_keep: >-
@@ -37,5 +36,5 @@
            state=__sso_state,
            wheelhouses=__sso_built.wheelhouses, user=_sso_user, operator=sso_operator, administrators=_sso_administrators_group,
            directories=_sso_directories + ([] if _sso_backups_parent.dest in __sso_state.host.files else [_sso_backups_parent]),
-           check_mode=ansible_check_mode, is_scratch=_sso_is_scratch, starts_unchecked=_sso_starts_unchecked,
+           check_mode=ansible_check_mode, is_scratch=_sso_is_scratch,
            manages_firewall=sso_firewalld_zone != '', manages_selinux=sso_manage_selinux | default(false) | bool) }}

@@ -1,27 +1,43 @@
 ---
-# Runs on the servers that do not check rights yet. With sso_adopt_rights, and in a recovery, it runs on all servers.
-- name: Ask whether rights were ever checked
+# Runs on all servers. It lists the rows that have no valid signature, and signs them only with sso_adopt_rights.
+- name: Ask which servers can sign
   holdfast.sso.server_info:
     caller: "{{ sso_operator }}"
   become: true
   register: __sso_rights
-  failed_when: false  # the plan names a server that does not answer
+  failed_when: false  # one server is enough
 
-- name: Plan the adoption of rights
+- name: Choose the server that checks the rows
   ansible.builtin.set_fact:
-    _sso_rights_plan: >-
-      {{ '_preflight.rights.rights_plan' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars, adopt=sso_adopt_rights | bool,
-           predict=ansible_check_mode) }}
+    _sso_adopting_server: "{{ '_preflight.rights.choose_signer' | holdfast.sso._decide(servers=ansible_play_hosts, hostvars=hostvars) }}"
   run_once: true
 
-- name: Say why the rights stay as they are
+- name: Refuse to go on without a server that can sign
+  holdfast.sso.refuse:
+    reasons: "no rights were adopted: no server of this run has the master secret and reaches the SSO database. Run this again when one does"
+  run_once: true
+  when: _sso_adopting_server == ''
+
+- name: Adopt the rows that are not signed, or only list them
+  holdfast.sso.rights_adoption:
+    servers: "{{ groups['sso_servers'] }}"
+    caller: "{{ hostvars[_sso_adopting_server].sso_operator | default(sso_operator) }}"
+  become: true
+  delegate_to: "{{ _sso_adopting_server }}"
+  run_once: true
+  check_mode: "{{ ansible_check_mode or not sso_adopt_rights | bool }}"
+  diff: false  # the next task shows the rows
+  register: __sso_adoption
+  changed_when: sso_adopt_rights | bool and __sso_adoption is changed
+
+- name: Show the rows that were not signed
   holdfast.sso._report:
-    msg: "{{ _sso_rights_plan.obstacle }}"
+    msg: "{{ [_sso_heading] + __sso_adoption.adoption.lines }}"
+  vars:
+    _sso_heading: >-
+      {{ ('these rights would be adopted' if ansible_check_mode else 'these rights were adopted') ~ '. Check them, and withdraw what you did not grant'
+         if sso_adopt_rights | bool else
+         'these rows have no valid signature, and were not adopted. Delete what you did not grant. To adopt the rest, run this again with'
+         ~ ' -e sso_adopt_rights=true' }}
   run_once: true
-  changed_when: _sso_rights_plan.would_change
-  failed_when: sso_adopt_rights | bool and not _sso_rights_plan.would_change
-  when: _sso_rights_plan.obstacle != ''
-
-- name: Adopt the rights, and switch their check on
-  ansible.builtin.include_tasks: rights/switch_on.yml
-  when: _sso_rights_plan.obstacle == ''
+  when: __sso_adoption.adoption.lines | length > 0

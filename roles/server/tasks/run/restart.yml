@@ -2,7 +2,7 @@
 # ssod is RESTARTED if it runs, and one of these is true:
 #   * another build is installed than the one that it runs
 #   * ssod.toml, the unit or a sealing key has changed since its start, or systemd has not read a changed unit
-# It is RELOADED if only its certificate, its CA, or `check_rights` in ssod.toml has changed. plugins/plugin_utils/_server/restart.py decides.
+# It is RELOADED if only its certificate or its CA has changed. plugins/plugin_utils/_server/restart.py decides.
 #
 # Standbys restart first and the master last, one at a time. The run ends if a server does not come back, or would lose its only keyring.
 #
@@ -18,7 +18,7 @@
            written=_sso_written if ansible_check_mode else []) }}
   run_once: true
 
-- name: Make ssod read its new certificate, or start to check rights
+- name: Make ssod read its new certificate
   ansible.builtin.systemd_service:
     name: ssod.service
     state: reloaded

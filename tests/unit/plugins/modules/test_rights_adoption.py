@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 SERVERS = ["m1", "m2", "s1"]
@@ -40,8 +40,3 @@ def test_a_server_outside_the_inventory_stops_the_adoption(rig: Rig, ssod: FakeS
     result = rig.run("rights_adoption", check=check, servers=SERVERS)
     assert "does not name: db1. Nothing was adopted" in result["msg"]
     assert ssod.write_requests() == []
-
-
-def test_an_older_ssod_is_named_as_the_reason(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.overrides["POST /v1/rights/adopt"] = Undescribed(Problem(404, "no-such-path"), "release 0.1.0")
-    assert "this version of ssod does not sign rights" in rig.run("rights_adoption", servers=SERVERS)["msg"]

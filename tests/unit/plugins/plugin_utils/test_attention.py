@@ -78,7 +78,6 @@ def test_features_that_are_off_need_no_attention() -> None:
         ("m2.__sso_health.server.mastership", "active", "several servers"),
         ("m2.__sso_health.database.reachable", False, "cannot reach the SSO database"),
         ("m2.__sso_health.database.schema_fits", False, "schema"),
-        ("m2.__sso_health.rights", None, "does not check"),
         ("m2.__sso_health.local_copy.works", False, "local copy"),
         ("m2.__sso_health.local_copy.warning", "no space", "no space"),
         ("m2.__sso_health.local_copy.newer_rows", 2, "docs/runbooks/rolled-back.md"),

@@ -24,7 +24,7 @@ ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
     """What the first task of site.yml about the inventory says of these hosts, in check mode."""
     hosts = {name: LOCAL for names in groups.values() for name in names}
-    variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_host": HOST}
+    variables |= {"_sso_is_server": "{{ 'sso_servers' in group_names }}", "_sso_found_host": HOST | variables.pop("found", {})}
     inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
     (directory / "hosts.json").write_text(json.dumps(inventory))
     role = {"name": "holdfast.sso.server", "tasks_from": "check/inventory"}
@@ -62,3 +62,11 @@ def test_a_reason_that_all_servers_share_is_printed_once(tmp_path: pathlib.Path)
 )
 def test_hosts_that_reach_what_they_need_are_accepted(tmp_path: pathlib.Path, groups: dict[str, list[str]], variables: dict[str, t.Any]) -> None:
     assert preflight_output(tmp_path, groups, **variables) == ""
+
+
+@pytest.mark.slow
+def test_a_server_that_does_not_check_rights_is_refused_before_its_upgrade(tmp_path: pathlib.Path) -> None:
+    output = preflight_output(tmp_path, ALONE, ansible_host="127.0.0.1", found={"rights_check": "off"})
+    assert "ssod.toml on m1 lacks `check_rights = true`" in output
+    assert "Run the site.yml of release 0.5.0" in output
+    assert preflight_output(tmp_path, ALONE, ansible_host="127.0.0.1", found={"rights_check": "on"}) == ""

@@ -40,7 +40,7 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "tasks": [task, {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}}],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
-    variables = {"_sso_rights_check": "on", "ansible_python_interpreter": sys.executable}
+    variables = {"ansible_python_interpreter": sys.executable}
     variables |= {"_sso_is_server": True, "_sso_found_host": HOST}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)

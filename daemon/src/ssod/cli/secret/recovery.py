@@ -88,6 +88,9 @@ def recover(  # noqa: PLR0913  the parameters are the flags
         Path | None,
         path_option("--principals", 'New names of principals as JSON: {"group:OLD": "group:NEW", ...}; `-` for standard input.'),
     ] = None,
+    adopt_rights: Annotated[
+        bool, typer.Option("--adopt-rights", help="Sign the rows that have no valid signature, whoever wrote them, and list them.")
+    ] = False,
     as_json: AsJson = False,
 ) -> None:
     """Prepare a restored copy of the SSO database for new servers: remove the master and the old servers, and set an epoch above
@@ -97,13 +100,18 @@ def recover(  # noqa: PLR0913  the parameters are the flags
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
     with get_session(context).steps.track(ChangeStep("the copy was changed", "ssoctl secret prove")):
         result = try_backup_keys(
-            keys, lambda key: _run_recovery_worker("take over", backup, database, key, TakeOverReport, renamed=renamed)
+            keys,
+            lambda key: _run_recovery_worker(
+                "take over", backup, database, key, TakeOverReport, renamed=renamed, adopts=adopt_rights
+            ),
         )
     if as_json:
         print_indented_json(msgspec.json.encode(result))
         return
     echo(f"the copy is ready for other servers: epoch {result.epoch}, no master, no server")
     echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; renamed mappings: {result.moved_mappings}")
+    for line in result.adopted:
+        echo(f"  adopted: {line}")
 
 
 def dump(

@@ -15,9 +15,7 @@ from ssod.cli.fast.nagios import sanitize_nagios_output
 from ssod.cli.server.cluster import Obstacle, lacks_quorum, read_cluster_obstacles
 from ssod.cli.server.status_tables import (
     has_no_takeover_candidate,
-    is_server_silent,
     stale_reports_warning,
-    unchecked_rights_warning,
 )
 from ssod.core.backups import describe_lost_backup_file, is_backup_file_lost
 from ssod.schemas.snapshots import describe_failed_removals, describe_loss, describe_overdue
@@ -95,7 +93,7 @@ def find_health_problems(
         yield HealthFinding(Health.WARNING, f"{concern}: see `ssoctl snapshot status`")
     if status.server.mastership == "active":
         stale = stale_reports_warning(status, now)
-        texts = [stale] if stale else _find_peer_server_problems(status, status.environment.current_key_id, now)
+        texts = [stale] if stale else _find_peer_server_problems(status, status.environment.current_key_id)
         yield from (HealthFinding(Health.WARNING, text) for text in texts)
 
 
@@ -116,12 +114,8 @@ def _local_server_findings(status: Status) -> Iterator[HealthFinding]:
 
 def _rights_findings(status: Status) -> Iterator[HealthFinding]:
     rights = status.rights
-    if rights is None:
-        return
     if rights.sentence is not None and status.server.can_encrypt:  # otherwise the server's sentence has it
         yield HealthFinding(Health.CRITICAL, rights.sentence)
-    if rights.ever_checked and not rights.checked:  # before the first check, an upgrade is in progress
-        yield HealthFinding(Health.WARNING, f"rights are not checked: {unchecked_rights_warning(rights)}")
 
 
 def _certificate_health_findings(server: ThisServer, warning_days: int) -> Iterator[HealthFinding]:
@@ -152,23 +146,18 @@ def _environment_health_findings(status: Status, environment: Environment) -> It
         yield HealthFinding(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
 
 
-def _find_peer_server_problems(status: Status, key_id: str | None, now: datetime) -> Iterator[str]:
+def _find_peer_server_problems(status: Status, key_id: str | None) -> Iterator[str]:
     """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
     servers = status.servers or []
     silent = [
-        each.name for each in servers if is_server_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch
+        each.name for each in servers if each.standing == "silent" or (each.epoch or status.server.epoch) < status.server.epoch
     ]
     if silent:
         yield f"not heard of: {abbreviate_list(sorted(silent), MAX_SERVERS_PER_FINDING)}"
     other_key = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
     if other_key:
         yield f"a different key id on {abbreviate_list(sorted(other_key), MAX_SERVERS_PER_FINDING)}"
-    standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
-    if status.standbys is not None:
-        is_promotable = any(each.fit for each in status.standbys)
-    else:  # an older ssod does not judge its standbys
-        is_promotable = any(each.name not in silent and each.sealed_key_id == key_id for each in standbys)
-    if standbys and not is_promotable:
+    if status.standbys and not any(each.fit for each in status.standbys):
         yield "no standby could be promoted: `ssoctl master candidates` says why"
     elif status.takeovers is not None and status.takeovers.prevented:
         yield from status.takeovers.prevented

@@ -44,7 +44,7 @@ def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
     environment = client.get(api_path("status"), Status).document.environment
     print_table(servers_table(response.document.servers, environment))
     if unsigned := [each.name for each in response.document.servers if each.signed is False]:
-        warn(f"the enrolment of {abbreviate_list(unsigned)} is not signed, so servers that check rights ignore it")
+        warn(f"the enrolment of {abbreviate_list(unsigned)} is not signed, so the servers ignore it")
         warn(f"if you know the server and its address, {HINT_SIGN_ENROLMENT}")
 
 

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import TYPE_CHECKING
 
 from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.cli.server.cluster import Obstacle, lacks_quorum
 from ssod.core.backups import is_backup_file_lost
-from ssod.core.ha import staleness
 from ssod.core.rights import LOST_CHANGES, ROLLED_BACK_RUNBOOK
 from ssod.schemas.local_copy import describe_copy_age
 from ssod.schemas.pending import describe_forgotten_changes
@@ -90,23 +89,10 @@ def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:
     return [*rows] or [("snapshots", snapshots.sentence)]
 
 
-def unchecked_rights_warning(rights: RightsStatus) -> str:
-    """For a server that does not check rights."""
-    danger = "whoever can write to the SSO database can get values and the keyring"
-    if rights.ever_checked:
-        return f"{danger}. The check was on before: see docs/operations/signed-rights.md"
-    return f"{danger}. Upgrade all servers and run site.yml"
-
-
-def _rights_status_rows(rights: RightsStatus | None) -> list[tuple[str, str | None]]:
-    if rights is None:  # an older ssod
-        return []
-    rows: list[tuple[str, str | None]] = [
-        ("rights", "checked") if rights.checked else ("RIGHTS NOT CHECKED", unchecked_rights_warning(rights))
-    ]
+def _rights_status_rows(rights: RightsStatus) -> list[tuple[str, str | None]]:
     if forged := rights.rejected - rights.put_back:
-        rows.append(("ROWS REJECTED", f"{forged:,}: see `ssoctl rights check` and docs/runbooks/rows-rejected.md"))
-    return rows
+        return [("ROWS REJECTED", f"{forged:,}: see `ssoctl rights check` and docs/runbooks/rows-rejected.md")]
+    return []
 
 
 def has_no_takeover_candidate(status: Status) -> bool:
@@ -208,18 +194,11 @@ def servers_table(servers: Iterable[Server], environment: Environment | None) ->
     )
 
 
-def is_server_silent(server: Server, now: datetime) -> bool:
-    """Whether the last report of a server is too old to count. `now` is for an older ssod, which does not say this itself."""
-    if server.standing is not None:
-        return server.standing == "silent"
-    return staleness.is_report_stale(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
-
-
 def _format_attached_state(server: Server) -> str | None:
     """Whether a server is attached. If its last report cannot be trusted, one word that says why."""
-    if (server.attached or server.standing) and is_server_silent(server, datetime.now(UTC)):
-        return "SILENT"
-    return server.standing.upper() if server.standing in {"behind", "lost"} else format_yes_no(server.attached)
+    if server.standing in {"silent", "behind", "lost"}:
+        return server.standing.upper()
+    return format_yes_no(server.attached)
 
 
 def stale_reports_warning(status: Status, now: datetime) -> str | None:

@@ -31,7 +31,6 @@ from ssod.errors import Rejected, SsodError
 if TYPE_CHECKING:
     from ssod.db.signing.connection import SigningConnection
 
-_TRUSTED = Verdict()
 _NO_VALUES: Envelopes = MappingProxyType({})
 _NO_PLAINTEXTS: Plaintexts = MappingProxyType({})
 
@@ -57,7 +56,6 @@ class RowSigner:
         self.decisions = state.decisions
         self.lost_rows = state.lost_rows
         self._own_keyring: Keyring | None = None
-        self.is_checked = state.is_checked
 
     def use_keyring(self, keyring: Keyring | None) -> None:
         """Use a keyring that the server does not have yet."""
@@ -92,7 +90,7 @@ class RowSigner:
     def inspect(
         self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
     ) -> Verdict:
-        """Judge a row, even if the server does not check rights. This reports nothing."""
+        """Judge a row, and report nothing."""
         keyring, row_id, sealed = self.keyring, table.row_id(row), row["signature"]
         if keyring is None or sealed is None:
             return Verdict("unchecked" if keyring is None else "unsigned")
@@ -187,14 +185,14 @@ class RowSigner:
     def check(
         self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
     ) -> Verdict:
-        """Judge a row before it is used, and report it if it fails. If the server does not check rights, every row counts."""
-        return self.report(table, row, self.inspect(table, row, values, known)) if self.is_checked else _TRUSTED
+        """Judge a row before it is used, and report it if it fails."""
+        return self.report(table, row, self.inspect(table, row, values, known))
 
     def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
         row_id = table.row_id(row)
         if verdict.cause is None or (verdict.cause == "unchecked" and not self._is_pruned(row["signature"])):
             self.state.clear_rejections([row_id])
-        elif self.is_checked:
+        else:
             self.state.reject(row_id, verdict.cause)
         if verdict.signature is not None:
             only_if_seen = self._only_if_seen and table.values is not None
@@ -212,12 +210,11 @@ class RowSigner:
 
     def require(
         self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
-    ) -> Signature | None:
-        """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted.
-        Returns None if the server does not check rights.
-        """
+    ) -> Signature:
+        """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
         (cause, signature, _unused), row_id = self.check(table, row, values, known), table.row_id(row)
         if cause is None:
+            assert signature is not None  # noqa: S101  only a signed row counts
             return signature
         if (keyring := self.keyring) is not None and table.values is not None:
             for field, envelope in values.items():
@@ -228,10 +225,10 @@ class RowSigner:
         return self.state.missing_secret_error() if cause == "unchecked" else rejected_row_error(row, cause)
 
     def require_keyring(self) -> None:
-        """Raises NoKeyring if the server checks rights, but cannot check or sign a row."""
-        if self.is_checked and self.keyring is None:
+        """Raises NoKeyring if the server cannot check or sign a row."""
+        if self.keyring is None:
             raise self.state.host.no_keyring_error()
-        if self.keyring is not None and self.keyring.decrypt_only:
+        if self.keyring.decrypt_only:
             raise decrypt_only_error()
 
     def sign(
@@ -290,7 +287,7 @@ class RowSigner:
             lost = rights & {row_right(row_id)} if kept is None else rights - kept
         else:
             # Somebody may hide the real row now, to put it back later. So withdraw all earlier versions.
-            lost = frozenset({row_right(row_id)} if self.is_checked or old["signature"] is not None else ())
+            lost = frozenset({row_right(row_id)})
         if kept is None and signature is not None and row_id.table == "application":
             lost |= {identity_right(row_id, old["created_at"] or 0)}
         return self.withdraw(lost, max(signed_at, self._newest_known(row_id, ())))

@@ -116,7 +116,6 @@ class SeenRow(NamedTuple):
 class RightsState:
     def __init__(self, host: SigningHost) -> None:
         self.host = host
-        self.is_checked = False
         # The dictionaries are replaced, never changed. A host may have belonged to several environments.
         self.withdrawals_by_environment: dict[str, dict[str, Withdrawal]] = {}
         self.has_heard_of_losses = False  # while it is false, a frequent read need not call `find_unknown_loss`
@@ -141,12 +140,6 @@ class RightsState:
 
     def note_secrets_changed(self) -> None:
         self._on_news()
-
-    def set_checked(self, is_checked: bool) -> None:
-        with self._lock:
-            self.is_checked = is_checked
-            if not is_checked:
-                self._rejected.clear()
 
     def missing_secret_error(self) -> Unavailable:
         """The error for a row that this server cannot check."""

@@ -12,12 +12,11 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master import promotion_steps as steps
 
 
-def info(master: str | None = "m1", epoch: int = 3, *, signed: bool | None = True, checked: bool = True, removed: bool = False) -> dict[str, t.Any]:
+def info(master: str | None = "m1", epoch: int = 3, *, signed: bool | None = True, removed: bool = False) -> dict[str, t.Any]:
     return {
         "server": {"removed": removed, "key_id": "ab"},
         "environment": {"master": master, "epoch": epoch},
         "servers": [{"name": "s1", "signed": signed}],
-        "rights": {"checked": checked},
     }
 
 
@@ -25,7 +24,6 @@ def info(master: str | None = "m1", epoch: int = 3, *, signed: bool | None = Tru
     ("found", "is_signed"),
     [
         (info(), True),
-        (info(signed=False, checked=False), True),
         (info(signed=False), False),
         (info(signed=None), False),
         (info(removed=True), False),
