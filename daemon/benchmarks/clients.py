@@ -122,16 +122,15 @@ def measure_memory(root: Path, server: Server, files: tuple[Path, Path]) -> Figu
         f'[[servers]]\nname = "{server.name}"\naddress = "{server.address}"\n'
     )
     delivery = {"name": "app.conf", "template": ["@sso(app/db/password)"], "dest": str(dest), "owner": str(os.getuid())}
-    plan.write_text(
-        json.dumps({"revision": "", "state_directory": str(root), "runtime_directory": str(root), "deliveries": [delivery]})
-    )
+    paths = {"state_directory": str(root), "runtime_directory": str(root), "metrics_file": str(root / "deliver.prom")}
+    plan.write_text(json.dumps({"revision": "", **paths, "deliveries": [delivery]}))
     command = [sys.executable, "-m", "ssod.cli", "deliver", "--file", str(plan)]
     with running(command, env=os.environ | {"SSOD_CLIENT_CONFIG": str(config)}) as service:
         for _ in range(ROUNDS):
             before = dest.read_text() if dest.exists() else ""
             put(server)
             wait_for(lambda before=before: dest.exists() and dest.read_text() != before, "the file has changed")
-        return single_figure("resident memory of ssoctl deliver", "MB", [resident_mb(service.pid)], Limit(below=40))
+        return single_figure("resident memory of ssoctl deliver", "MB", [resident_mb(service.pid)], Limit(below=60))
 
 
 def measure(root: Path, postgres: Postgres, count: int) -> list[Figure]:

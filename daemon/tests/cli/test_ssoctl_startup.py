@@ -44,6 +44,12 @@ def test_only_the_delivery_service_loads_the_python_client(ssoctl: Ssoctl, comma
     assert bool(loaded & {"ssod.client", "asyncio", "ssl", "http.client"}) == (command == "deliver")
 
 
+def test_delivery_service_does_not_load_cryptography() -> None:
+    """The library would take the service to its limit of 60 MB."""
+    probe = "import sys, ssod.cli.data.deliver; sys.exit('cryptography' in sys.modules)"
+    subprocess.run([sys.executable, "-c", probe], check=True)
+
+
 def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)

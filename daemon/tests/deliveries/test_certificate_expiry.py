@@ -1,4 +1,4 @@
-"""The end of the host's certificate is read from its file, and any other file is no error."""
+"""The end of the host's certificate is read like a library reads it, and any other file is no error."""
 
 from __future__ import annotations
 
