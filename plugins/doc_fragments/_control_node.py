@@ -8,11 +8,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.holdfast.sso.plugins.doc_fragments import _attributes
-
 
 class ModuleDocFragment:
-    """Where these actions run, and their attributes."""
+    """Where these actions run."""
 
     DOCUMENTATION = r"""
 options: {}
@@ -23,5 +21,3 @@ notes:
   - Files that ansible-vault has encrypted are read with the vault passwords of the run. If the run has a vault password, secret files are
     written encrypted.
 """
-
-    ATTRIBUTES = _attributes.ModuleDocFragment.DOCUMENTATION

@@ -51,7 +51,7 @@ options:
     description: With V(keep), the name of the environment.
     type: str
 extends_documentation_fragment:
-  - holdfast.sso._control_node.attributes
+  - holdfast.sso._attributes
 attributes:
   idempotent:
     support: none

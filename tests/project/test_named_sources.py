@@ -82,7 +82,8 @@ def test_parts_of_the_node_in_the_architecture_are_those_that_it_creates() -> No
 
 
 def test_pages_in_messages_and_comments_exist() -> None:
+    """COMMIT:PATH names a page of an earlier release."""
     files = [file for file in FILES if (PROJECT / file).is_file()]
-    mentions = {(file, page) for file in files for page in re.findall(r"docs/(?<![\w/]docs/)\w[\w/-]*\.md", read(file))}
+    mentions = {(file, page) for file in files for page in re.findall(r"docs/(?<![\w/]docs/)(?<![0-9a-f]{8}:docs/)\w[\w/-]*\.md", read(file))}
     assert mentions
     assert sorted((file, page) for file, page in mentions if page not in FILES) == []

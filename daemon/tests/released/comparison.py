@@ -20,7 +20,9 @@ ANSWERS = Path(__file__).with_name("answers.json")
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/README.md"))
 
 # Released interfaces that today's code must not offer, in the form of `find_breaks`, with what users gain.
-WITHDRAWN: dict[str, str] = {}
+WITHDRAWN = {
+    "ssod.toml: check_rights defaults to False: is gone": "one SQL INSERT made anybody an administrator",
+}
 
 _NEEDS, _OR = "needs ", " or "
 _NULL = "a caller that expects null for "

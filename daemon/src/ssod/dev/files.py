@@ -15,7 +15,7 @@ import tomli_w
 from ssod.db.migrations import migrate
 from ssod.dev.certificates import write_certificates
 from ssod.errors import ConfigurationRefused
-from ssod.seal.files import write_atomically
+from ssod.system.disk import write_atomically
 from ssod.system.nss import get_unix_user
 from ssod.system.scratch import scratch_directory
 

@@ -14,6 +14,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import NotInCopy
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.cache_expiry import MAX_CLOCK_SETBACK_SECONDS
 from ssod.core.ha.hints import HINT_START_STANDBY
 from ssod.core.ha.state import Instant
@@ -244,7 +245,7 @@ class LocalCopy:
             return problem
         assert self.current_at is not None  # noqa: S101  for the type checker
         if node.clock.monotonic() - self.current_at.monotonic >= self.max_age:
-            return f"its local copy ended at {self.ends_at:%Y-%m-%dT%H:%M:%SZ} (offline.max_age)"
+            return f"its local copy ended at {format_timestamp(self.ends_at)} (offline.max_age)"
         return None
 
     def _read_stamp(self, header: Header) -> str | None:
@@ -260,7 +261,7 @@ class LocalCopy:
         if age < header.age - MAX_CLOCK_SETBACK_SECONDS:
             return "its clock has gone back, so the age of its local copy is unknown: set the clock"
         if max(age, header.age) >= self.max_age:
-            return f"its local copy ended at {since + timedelta(seconds=self.max_age):%Y-%m-%dT%H:%M:%SZ} (offline.max_age)"
+            return f"its local copy ended at {format_timestamp(since + timedelta(seconds=self.max_age))} (offline.max_age)"
         self.current_at = Instant(now.monotonic - max(age, header.age), since)
         return None
 

@@ -22,6 +22,7 @@ import msgspec
 from ssod.common.ports import Call, MasterNoticeResult, PeerFailed
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
+from ssod.core.durations import format_timestamp
 from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
 from ssod.core.ha.lost_changes import HINT_REPAIR_DATABASE
 from ssod.core.rotation import make_next_canary, predates_removal
@@ -35,7 +36,6 @@ from ssod.rotation.batch import Batch, ReEncryptionBatchResult
 from ssod.rotation.old_versions import OldVersionKey
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
-from ssod.schemas.base import format_timestamp
 from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).

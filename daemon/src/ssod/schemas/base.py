@@ -5,7 +5,6 @@ from typing import Annotated
 import msgspec
 
 from ssod.core import limits
-from ssod.core.durations import format_timestamp as format_timestamp  # noqa: PLC0414
 
 KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
 Sha256Hex = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]

@@ -4,7 +4,6 @@ import os
 from pathlib import Path
 
 from ssod.system.disk import sync_name
-from ssod.system.disk import write_atomically as write_atomically  # noqa: PLC0414
 
 
 def shred_file(path: Path) -> None:

@@ -14,8 +14,9 @@ from ssod.core.crypto.aead import DecryptionFailed
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.cache_expiry import KeyringConfirmation
 from ssod.errors import MSGSPEC_DECODE_ERRORS
-from ssod.seal.files import shred_file, write_atomically
+from ssod.seal.files import shred_file
 from ssod.seal.keys import FILE, SEALING_KEY_CREDENTIAL, SealingKey, SealingKeyUnavailable
+from ssod.system.disk import write_atomically
 
 SEALED_COPY_MAGIC_V1: Final = b"holdfast sealed keyring 1\n"
 SEALED_COPY_MAGIC_V2: Final = b"holdfast sealed keyring 2\n"

@@ -15,6 +15,7 @@ from sqlalchemy import Connection
 
 from ssod import __version__
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.durations import format_timestamp
 from ssod.core.snapshot_loss import Checkpoint, choose_checkpoint, judge_census
 from ssod.core.snapshots import CLOCK_TOLERANCE, Order, SnapshotName, next_counter, series_name
 from ssod.db import schema as t
@@ -28,7 +29,6 @@ from ssod.db.schema_version import read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.snapshot_notes import read_notes
 from ssod.errors import SnapshotFailed
-from ssod.schemas.base import format_timestamp
 from ssod.snapshots.census import take_census
 from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
 from ssod.snapshots.directory import OwnDirectory

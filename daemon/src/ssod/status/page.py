@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from ssod.common.ports import Call
 from ssod.core.audit import AuditLine
+from ssod.core.durations import format_timestamp
 from ssod.core.ha import health_messages
 from ssod.core.ha.hints import PROMOTION_HINTS
 from ssod.core.ha.takeover import active_takeover_pauses, describe_takeover_pause
@@ -79,7 +80,7 @@ class StatusPage(ServiceBase):
             )
         if self._policy.disabled_at is not None:
             concerns.append(
-                f"SSO is disabled everywhere since {self._policy.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
+                f"SSO is disabled everywhere since {format_timestamp(self._policy.disabled_at)}: nobody is given a value"
             )
         return concerns
 

@@ -11,7 +11,7 @@ from ssod import __version__
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.access import Caller
 from ssod.core.backups import is_backup_file_lost
-from ssod.core.durations import format_unix_time
+from ssod.core.durations import format_timestamp, format_unix_time
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
 from ssod.core.rights import PUT_BACK_CAUSES
@@ -26,7 +26,6 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.state import Node
 from ssod.rights.monitor import RightsMonitor
 from ssod.schemas import status as schemas
-from ssod.schemas.base import format_timestamp
 from ssod.schemas.local_copy import LocalCopy
 from ssod.schemas.master import Candidate, PromotionMode
 from ssod.schemas.pending import ForgottenChanges
