@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from config_rows import put_config
 from databases import create_schema
-from keys import secret
+from keys import make_keyring, secret
 from postgres import Postgres
 
 from ssod.applications.config_repository import ConfigRepository
@@ -39,6 +39,7 @@ def database(postgres: Postgres) -> Iterator[Database]:
     name = url.partition("@/")[2].partition("?")[0]
     postgres.execute(f"ALTER DATABASE {name} SET log_statement = 'all'")
     made = Database(create_database_engine(url))
+    made.use_keyring(make_keyring(1))
     applications = ApplicationRepository(made)
     MastershipRepository(made).activate_master("m1", 0, None)
     SecretRepository(made).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))

@@ -52,9 +52,7 @@ def configure(world: World, name: str = "m1", **settings: Any) -> Config:
 
 def make(world: World, keyring: Keyring, **changes: Any) -> Made | Unfit:
     own, spare, key_file = (str(world.root / name) for name in ("own", "spare", "key.json"))
-    job = Make(
-        configure(world).database, keyring.to_document(), key_file, "prod", "m1", True, own, spare, expected_time=time.time()
-    )
+    job = Make(configure(world).database, keyring.to_document(), key_file, "prod", "m1", own, spare, expected_time=time.time())
     return make_snapshot(msgspec.structs.replace(job, **changes))
 
 

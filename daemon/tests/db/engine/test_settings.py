@@ -12,7 +12,7 @@ from alembic import command
 from alembic.config import Config
 from concurrently import run_concurrently
 from config_rows import put_config
-from keys import secret
+from keys import make_keyring, secret
 from postgres import Postgres
 from sqlalchemy import text
 
@@ -49,6 +49,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
     migrate(url)
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
     database = Database(create_database_engine(url))
+    database.use_keyring(make_keyring(1))
     applications = ApplicationRepository(database)
     MastershipRepository(database).activate_master("m1", 0, None)
     SecretRepository(database).add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
