@@ -113,9 +113,11 @@ def make_place(place: pathlib.Path, credentials: pathlib.Path, programs: t.Mappi
         (place / name).chmod(mode)
 
 
-def has_suitable_ssod() -> bool:
-    """A client lacks the packages that open a snapshot or a dump."""
-    return os.path.exists(INSTALLED_SSOCTL) and not (read_file_if_exists(INSTALLED_BUILD) or b"").strip().endswith(b"-client")
+def has_suitable_ssod(module: AnsibleModule) -> bool:
+    """A client lacks the packages that open a snapshot or a dump. Release 0.5.0 does not report unsigned rows, and lacks the option to adopt them."""
+    if not os.path.exists(INSTALLED_SSOCTL) or (read_file_if_exists(INSTALLED_BUILD) or b"").strip().endswith(b"-client"):
+        return False
+    return module.run_command([INSTALLED_SSOCTL, "database", "recover", "--adopt-rights", "--help"])[0] == 0
 
 
 def main() -> None:
@@ -133,7 +135,7 @@ def main() -> None:
         make_place(place, credentials, module.params["programs"])
     except OSError as error:
         module.fail_json(msg=f"the scratch place {place} cannot be used: {error}")
-    module.exit_json(changed=True, has_ssod=has_suitable_ssod())
+    module.exit_json(changed=True, has_ssod=has_suitable_ssod(module))
 
 
 if __name__ == "__main__":

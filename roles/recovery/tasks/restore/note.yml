@@ -4,7 +4,7 @@
     heading: the restore was refused, and the SSO database was not changed
     reasons: "{{ _sso_unsigned_reasons }}"
   run_once: true
-  when: _sso_opened._sso_proof.proof.unsigned | default(false) and not _sso_adopts  # a host with 0.5.0 does not report it
+  when: _sso_opened._sso_proof.proof.unsigned and not _sso_adopts
 
 # The note has all that a later run needs to complete this one. _sso_opened are the variables of the host that has made the proof.
 - name: Record what is restored
