@@ -59,6 +59,13 @@ def test_other_version_activates_a_pending_value(env: Environment, writer: str, 
     assert (versions[0]["state"], versions[-1]["state"], versions[-1]["written"]["server"]) == ("current", "kept", writer)
 
 
+def test_drill_on_the_old_server_uses_a_temporary_ssod_and_leaves_the_running_one_alone(env: Environment, previous: Release) -> None:
+    env.ssh("m1", "ssoctl snapshot create")
+    drill = env.run_playbook("drill", "-e", "sso_drill_host=s1")
+    assert [text for text in ("GREEN", "Install ssod in the scratch place") if text not in drill.output] == []
+    assert env.server("s1")["version"] == previous.version
+
+
 def test_old_plain_server_is_promoted_from_the_backup(env: Environment, previous: Release) -> None:
     before = password(env, "s1", f"{APPLICATION}/config/s1")
     for host in ("m2", "m1"):
