@@ -1,7 +1,5 @@
 """Run the demo: print each step, its output and its duration. Started by scripts/demo."""
 
-from __future__ import annotations
-
 import json
 import logging
 import subprocess

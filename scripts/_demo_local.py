@@ -1,7 +1,5 @@
 """Show the main job with three servers on this machine, as the present user. Started by `scripts/demo local`."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import json

@@ -4,8 +4,6 @@ In defaults/main.yml, everything below MARKER is generated. In a page, each comm
 generated table. A variable goes to the table with the longest pattern that matches its name.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import re

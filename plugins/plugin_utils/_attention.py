@@ -6,8 +6,6 @@
 
 """Decides what needs attention, for sso_strict. A host that was not seen never counts as healthy."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.report import delivery_concerns

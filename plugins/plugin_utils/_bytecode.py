@@ -7,8 +7,6 @@
 
 """Lets Python keep the bytecode of the code that the lookups share. Ansible would compile it again for each task and host."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib.machinery
 import sys

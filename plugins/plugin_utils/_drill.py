@@ -6,8 +6,6 @@
 
 """Decides whether the files of a drill are good, and what its report says."""
 
-from __future__ import annotations
-
 import typing as t
 
 Fields = t.Mapping[str, t.Any]

@@ -6,8 +6,6 @@
 
 """Decides where backup_environment.yml dumps the SSO database, whether it keeps the dump, and what the manifest says. It does no I/O."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import datetime

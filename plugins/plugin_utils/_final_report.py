@@ -6,8 +6,6 @@
 
 """Joins what the plays of site.yml or status.yml have recorded into the report with which the playbook ends."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._attention import find_concerns

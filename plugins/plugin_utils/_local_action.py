@@ -6,8 +6,6 @@
 
 """The common parts of the actions on the control node: checked options, access to its files, and helpful errors."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import os

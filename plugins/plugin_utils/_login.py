@@ -10,8 +10,6 @@ ssh has one limit for the TCP connection, a bastion and the key exchange, and An
 dead host quickly also ends a slow login. `ask_patiently` tells the two apart.
 """
 
-from __future__ import annotations
-
 import re
 import time
 import typing as t

@@ -6,8 +6,6 @@
 
 """Reads sso_mock_values, the values for a user's own tests. It refuses them wherever the run may be a real one."""
 
-from __future__ import annotations
-
 import os
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Decides whether the role monitoring may run, and what Prometheus and Alertmanager connect to."""
 
-from __future__ import annotations
-
 import json
 import re
 import typing as t

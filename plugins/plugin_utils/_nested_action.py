@@ -9,8 +9,6 @@
 A task cannot choose its Python or its connection through variables, because the user's `-e` overrides them. An action can.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.plugins.action import ActionBase

@@ -6,8 +6,6 @@
 
 """The decisions and the messages of the role password. No message contains a value."""
 
-from __future__ import annotations
-
 import base64
 import errno
 import json

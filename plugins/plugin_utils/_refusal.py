@@ -6,8 +6,6 @@
 
 """The result with which an action refuses to continue."""
 
-from __future__ import annotations
-
 import typing as t
 
 NOTHING_CHANGED = "refused, and nothing was changed"

@@ -6,8 +6,6 @@
 
 """The action of a module that fails with a list `refusals`. A module cannot ask Ansible to print a list with one entry on each line."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.plugins.action.normal import ActionModule as NormalAction

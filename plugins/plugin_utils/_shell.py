@@ -6,8 +6,6 @@
 
 """Runs a script of the shell on a host. That takes a fraction of the time of a module, and needs no Python there."""
 
-from __future__ import annotations
-
 import base64
 import shlex
 

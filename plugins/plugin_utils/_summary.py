@@ -6,8 +6,6 @@
 
 """Writes the summary at the end of site.yml. It says only what a host has reported, or what is on the control node."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import json

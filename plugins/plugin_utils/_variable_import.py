@@ -6,8 +6,6 @@
 
 """Decides which variables of an inventory become fields, and which lines replace them. Its messages never contain a value."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import functools

@@ -9,8 +9,6 @@
 It runs on the control node, where Ansible still knows the place of each value. Its messages never contain a value.
 """
 
-from __future__ import annotations
-
 import datetime
 import difflib
 import re

@@ -6,8 +6,6 @@
 
 """What the actions `delivery` and `_deliveries` share: they read the host, plan a change, and let the module _deliveries make it."""
 
-from __future__ import annotations
-
 import json
 import typing as t
 

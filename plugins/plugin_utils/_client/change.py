@@ -6,8 +6,6 @@
 
 """Decides what one task, or the variable sso_deliveries, changes among the deliveries of a host. It never removes what it does not own."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import json

@@ -6,8 +6,6 @@
 
 """Decides whether a host can be a client, and whether its deliveries can work."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import typing as t

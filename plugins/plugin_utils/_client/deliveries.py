@@ -6,8 +6,6 @@
 
 """Reads the entries of sso_deliveries and of the module delivery. `ssoctl deliver check` checks the placeholders later, on the host."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -6,8 +6,6 @@
 
 """Reads all that the deliveries need to know of a host, with one script of the shell."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import json

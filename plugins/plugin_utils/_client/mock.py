@@ -6,8 +6,6 @@
 
 """Makes the files of deliveries from sso_mock_values, with the code of ssoctl that fills the real ones."""
 
-from __future__ import annotations
-
 import base64
 import pathlib
 import sys

@@ -6,8 +6,6 @@
 
 """Decides what the files of a host's delivery service contain."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import json

@@ -6,8 +6,6 @@
 
 """Decides which certificates the removal of a client revokes, and collects the logs that show what it has read."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing as t

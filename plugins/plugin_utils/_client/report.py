@@ -6,8 +6,6 @@
 
 """Writes the report of site.yml and status.yml about the deliveries of all hosts."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.errors import AnsibleError

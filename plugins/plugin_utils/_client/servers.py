@@ -6,8 +6,6 @@
 
 """Lists the servers for the client.toml of one host, and says which clients may have an old list."""
 
-from __future__ import annotations
-
 import hashlib
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Decides which addresses a cluster may use, from what its members have looked up. An address that is in use needs no proof."""
 
-from __future__ import annotations
-
 import ipaddress
 import typing as t
 

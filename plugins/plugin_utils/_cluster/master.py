@@ -6,8 +6,6 @@
 
 """Decides whether a cluster can manage the master."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing as t

@@ -6,8 +6,6 @@
 
 """Reads the variables of the hosts of a cluster."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

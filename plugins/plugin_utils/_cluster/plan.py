@@ -9,8 +9,6 @@
 A plan follows from the state of the hosts alone, and each step can be repeated. So the next run completes an interrupted one.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Decides whether a cluster that has lost most of its members may be given up, so that site.yml can form a new one."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import typing as t

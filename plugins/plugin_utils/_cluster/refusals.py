@@ -10,8 +10,6 @@ The role also refuses fence parameters that could power off the wrong member (`f
 (_preflight/platforms.py). Its tasks refuse a fence agent that no package has, and a quorum device that does not vote.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import math
 import re

@@ -6,8 +6,6 @@
 
 """What the hosts have reported of their cluster, as one picture. A host that did not answer is missing from it."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import typing as t

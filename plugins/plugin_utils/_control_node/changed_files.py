@@ -6,8 +6,6 @@
 
 """Finds the files that a run has changed in the control node's folder, so that the playbook can name them at its end."""
 
-from __future__ import annotations
-
 import contextlib
 import glob
 import os

@@ -6,8 +6,6 @@
 
 """Reads the control node's folder and what a run has found on the hosts, and lets old_folder.py compare them."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import typing as t

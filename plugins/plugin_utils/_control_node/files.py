@@ -6,8 +6,6 @@
 
 """The environment's files on the control node. Files that ansible-vault has encrypted are read and written like all others."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

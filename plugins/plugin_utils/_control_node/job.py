@@ -6,8 +6,6 @@
 
 """Looks at the job in which this process runs. plugin_utils/_control_node/runner.py decides what follows from that."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import pathlib

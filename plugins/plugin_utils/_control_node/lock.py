@@ -10,8 +10,6 @@ It is a flock on a file in the environment's folder. So it works between contain
 holder dies. An action runs in a worker that ends with its task, so the action passes the open file to lock_holder.py.
 """
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import fcntl

@@ -6,8 +6,6 @@
 
 """A program that keeps its standard input open until the process with the given id has ended. The input is the locked file of lock.py."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import sys

@@ -10,8 +10,6 @@ A folder is *behind* if the hosts have a change that it lacks. It has *forked* i
 ahead of the hosts is no problem, because the run brings them forward.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 import typing as t

@@ -6,8 +6,6 @@
 
 """Decides whether this run is a job of AWX or of a CI system, and which directories outlast such a job. It reads no file."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 import re

@@ -6,8 +6,6 @@
 
 """Decides whose data a new database cluster keeps, and which members are restarted."""
 
-from __future__ import annotations
-
 import typing as t
 import xml.etree.ElementTree as ET
 

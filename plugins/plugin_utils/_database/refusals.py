@@ -6,8 +6,6 @@
 
 """Every reason why the roles database and database_cluster refuse an inventory."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Says what is wrong with the groups of an inventory, and names the likely cause."""
 
-from __future__ import annotations
-
 import os
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Decides whether a run has the hosts and the variables that its playbook needs. It asks no host."""
 
-from __future__ import annotations
-
 import dataclasses
 import difflib
 import typing as t

@@ -6,8 +6,6 @@
 
 """Chooses the hosts of the play that guards a playbook. If no task could run, it refuses the run itself."""
 
-from __future__ import annotations
-
 import pathlib
 import typing as t
 

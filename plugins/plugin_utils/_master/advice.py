@@ -6,8 +6,6 @@
 
 """Says what to do about a master that a run cannot use. It never advises a promotion while other servers are attached to that master."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfos, abbreviate_names

@@ -6,8 +6,6 @@
 
 """Reads from the control node's folder what would open the next backup, so that it can be compared with the history of the backups."""
 
-from __future__ import annotations
-
 import os
 import typing as t
 

@@ -10,8 +10,6 @@ Each backup in the control node's folder is a part of that history. The servers 
 and deleted backups. docs/reference/formats.md describes the file.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import dataclasses

@@ -6,8 +6,6 @@
 
 """Finds the backups of the master secret, and the shares that open them, on the control node."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import pathlib

@@ -6,8 +6,6 @@
 
 """Names the files in which change_passphrase.yml keeps the earlier passphrases."""
 
-from __future__ import annotations
-
 import datetime
 import glob
 import os

@@ -6,8 +6,6 @@
 
 """Decides what opens a backup of the master secret, or a snapshot. It reads no file, and only checks that they exist."""
 
-from __future__ import annotations
-
 import os
 import typing as t
 

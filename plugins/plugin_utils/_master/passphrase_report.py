@@ -6,8 +6,6 @@
 
 """Writes the report of change_passphrase.yml: what still opens with an old passphrase, and who still has the old key for snapshots."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import typing as t

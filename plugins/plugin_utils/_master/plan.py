@@ -6,8 +6,6 @@
 
 """Decides what the role master must do, or why it refuses. It reads nothing, and never chooses a master for an environment that had one."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

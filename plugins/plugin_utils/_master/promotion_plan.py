@@ -6,8 +6,6 @@
 
 """Decides which steps a promotion has. A step is the name of a file in roles/master/tasks/promote."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Makes the report at the end of a promotion, and decides whether the run fails."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import time

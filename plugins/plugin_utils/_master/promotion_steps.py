@@ -6,8 +6,6 @@
 
 """Judges the results of the steps of a promotion. _preflight/promotion.py decides whether it may start."""
 
-from __future__ import annotations
-
 import typing as t
 
 Fields = t.Mapping[str, t.Any]

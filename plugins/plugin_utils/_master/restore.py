@@ -6,8 +6,6 @@
 
 """Decides which backup gives a server the master secret again, and whether that can work."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import os

@@ -6,8 +6,6 @@
 
 """Makes the report at the end of a rotation."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

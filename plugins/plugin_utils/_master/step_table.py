@@ -6,8 +6,6 @@
 
 """The table of steps in the reports of a promotion and of a rotation."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfo, server_states

@@ -6,8 +6,6 @@
 
 """Makes the files of a CA on the control node."""
 
-from __future__ import annotations
-
 import datetime
 import os
 import pathlib

@@ -6,8 +6,6 @@
 
 """Finds what expires first among certificates and the CAs above them."""
 
-from __future__ import annotations
-
 import datetime
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Reads the copies that the control node keeps of the certificates that it has issued."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import typing as t

@@ -6,8 +6,6 @@
 
 """Decides whether the names of hosts in the inventory can be their names in certificates."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

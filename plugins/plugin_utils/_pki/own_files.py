@@ -6,8 +6,6 @@
 
 """Decides which files of the user's own CA a service gets, and what its certificate must allow."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import typing as t

@@ -6,8 +6,6 @@
 
 """Decides whether the rollover of the environment's CA goes on to its next step, which is `trust`, `issue`, `drop` or `undone`."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

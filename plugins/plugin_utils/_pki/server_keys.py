@@ -6,8 +6,6 @@
 
 """Plans the list by which ssod recognizes other servers if their certificates have no mark. It reads and writes no files."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing as t

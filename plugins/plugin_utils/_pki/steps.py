@@ -6,8 +6,6 @@
 
 """Decides which task files of the role pki have work on a host."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import typing as t

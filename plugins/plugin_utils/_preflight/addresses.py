@@ -6,8 +6,6 @@
 
 """Decides which host must prove which new address before a run changes it. module_utils/_addresses.py makes the proof."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._addresses import AddressChange, Listener

@@ -10,8 +10,6 @@ the hosts and in the SSO database. It changes nothing.
 Each sentence that it returns is one reason against the run, with a solution.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import typing as t

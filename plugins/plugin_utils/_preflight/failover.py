@@ -6,8 +6,6 @@
 
 """Decides which standby replaces a lost master."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

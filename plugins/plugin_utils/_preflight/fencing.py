@@ -6,8 +6,6 @@
 
 """Decides which packages a fence agent needs, and which input Pacemaker gives the agent to switch off a member. This module runs no agent."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -6,8 +6,6 @@
 
 """Decides whether site.yml would begin a new environment where one exists. It reads only the parts that the hosts have reported."""
 
-from __future__ import annotations
-
 import dataclasses
 import glob
 import typing as t

@@ -6,8 +6,6 @@
 
 """The table of platforms: decides whether a host's distribution can run what the inventory gives it, and which variables it gets."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 import re

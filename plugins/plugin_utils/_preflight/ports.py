@@ -6,8 +6,6 @@
 
 """Decides which ports of other hosts a host must reach, and names the closed ones. module_utils/_ports.py tests them."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

@@ -10,8 +10,6 @@ ssod decides whether a server is fit to be the master. This file adds what only 
 backups. To add a condition, see CONTRIBUTING.md.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing as t

@@ -6,8 +6,6 @@
 
 """Decides whether an environment can be recovered from a snapshot, or from a dump of its SSO database and a backup of its master secret."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import os

@@ -9,8 +9,6 @@
 Clients do not matter here. They only read, and the role client converts the files of every release.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 

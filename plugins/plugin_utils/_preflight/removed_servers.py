@@ -6,8 +6,6 @@
 
 """Keeps a run from an old checkout from setting up a server that a colleague has removed."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import typing as t

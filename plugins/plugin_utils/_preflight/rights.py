@@ -6,8 +6,6 @@
 
 """Decides which server signs rows of the SSO database."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfo

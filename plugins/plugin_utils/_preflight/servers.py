@@ -6,8 +6,6 @@
 
 """Decides what a playbook may do with the servers: which to add or remove, and which to send changes to."""
 
-from __future__ import annotations
-
 import typing as t
 
 STANDBY_TOPOLOGY = "standby_promotion"

@@ -6,8 +6,6 @@
 
 """Decides which snapshot a drill or a recovery uses, and which one to offer if it is refused."""
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 import json

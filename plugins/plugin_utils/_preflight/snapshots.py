@@ -6,8 +6,6 @@
 
 """Reads the variable sso_snapshot_places. No message quotes an entry, because a wrong one may contain a password."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 import typing as t

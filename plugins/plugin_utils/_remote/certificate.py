@@ -6,8 +6,6 @@
 
 """Finds and loads the certificate with which this control node reads values. Its decrypted key is only in memory."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import ssl

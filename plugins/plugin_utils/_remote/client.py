@@ -6,8 +6,6 @@
 
 """Reads from the SSO servers over mutual TLS. It asks the next server after a failed connection, a 503, or an answer that is not final."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import os

@@ -6,8 +6,6 @@
 
 """Remembers for one run of Ansible how new the configurations were that its lookups have got."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

@@ -6,8 +6,6 @@
 
 """Lists the servers that this control node can ask, and remembers for one run of Ansible which of them have failed."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import hashlib

@@ -6,8 +6,6 @@
 
 """Decides whether restore_database.yml may start, which server fills the database, and what an interrupted run has left to do."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import functools

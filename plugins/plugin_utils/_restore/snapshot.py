@@ -6,8 +6,6 @@
 
 """Chooses the snapshot for restore_database.yml, and lists its copies. It never chooses an older one by itself."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import typing as t

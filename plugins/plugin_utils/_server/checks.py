@@ -6,8 +6,6 @@
 
 """Decides whether this version can work on the hosts."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

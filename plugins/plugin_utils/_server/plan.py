@@ -11,8 +11,6 @@ A step is the name of a task file. tasks/main.yml and tasks/install/main.yml of 
 A step depends on what is on the host, not on what this run has changed, so an interrupted run is completed.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import re

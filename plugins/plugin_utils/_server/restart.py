@@ -10,8 +10,6 @@ The unit of ssod records fingerprints of the files that ssod has read. A run com
 depends on what is running, not on what this run has changed, and the run after an interrupted one still restarts ssod.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 # The unit writes these files as root directly into /run, so that ssod can neither change them nor replace them with a link.

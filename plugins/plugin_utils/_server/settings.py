@@ -6,8 +6,6 @@
 
 """Checks the variables of one SSO server against each other, and derives values from them. It reads nothing on the host."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import re

@@ -10,8 +10,6 @@ The inventory may be out of date, because the SSO database names the master. So 
 another master.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

@@ -92,7 +92,7 @@ class Mandate(Protocol):
 
 
 class MasterNoticeResult(NamedTuple):
-    """A server's answer to a notice. `detail` says why it is not attached. Earlier versions do not send `held_key_ids`."""
+    """A server's answer to a notice. `detail` says why it is not attached."""
 
     name: str
     reachable: bool

@@ -25,7 +25,7 @@ class ExpiringService(ServiceBase):
 
     @property
     def is_responsible(self) -> bool:
-        """Standbys check the dates too, because the master may be lost, or too old to know of dates."""
+        """Standbys check the dates too, because the master may be lost."""
         node = self._node
         is_member = node.state.server in node.view.enrolled and node.health.server_removed_message is None
         return node.settings.may_become_master and is_member and node.view.environment is not None

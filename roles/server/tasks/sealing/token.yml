@@ -24,7 +24,7 @@
   register: __sso_sealing_pin
   check_mode: false
   changed_when: __sso_sealing_pin.stdout.split() | last | default('') != 'unchanged'
-  # In check mode, an older version without this command may still be installed. A real run would then encrypt the PIN.
+  # In check mode, the new build may not be installed yet. A real run would then encrypt the PIN.
   failed_when: __sso_sealing_pin.rc != 0 and not ansible_check_mode
   when: __sso_state.host.sealing.has_pin_file
 

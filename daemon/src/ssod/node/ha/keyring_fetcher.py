@@ -141,7 +141,7 @@ class KeyringFetcher:
         """If this server has a secret that the master lacks, make the master ask for it."""
         held = self._node.keyring
         if held is not None and held.keys.keys() - keyring.keys.keys() - self._node.ledger.pruned_key_ids:
-            with suppress(PeerFailed):  # an earlier version cannot take it
+            with suppress(PeerFailed):  # the next fetch offers it again
                 await self._ledger_sync.pull(master)
 
     def _keyring_problem(self, master: str, keyring: Keyring | None) -> str | None:
