@@ -148,13 +148,13 @@ def test_wrong_archive_is_refused_with_the_command_that_makes_the_right_one(plac
     refusal = place.use("3.13 x86_64")
     assert (refusal.returncode, refusal.stdout, (place.path / "cache").exists()) == (1, "", False)
     assert reason in refusal.stderr
-    place.make(*shlex.split(refusal.stderr.partition("python3 roles/server/files/wheelhouse ")[2]))
+    place.make(*shlex.split(refusal.stderr.partition("python3.15 roles/server/files/wheelhouse ")[2]))
     assert place.use("3.13 x86_64").returncode == 0
 
 
 def test_command_for_a_new_platform_keeps_the_others(place: Place) -> None:
     """add_server.yml knows only the platform of the new host."""
-    assert "--python 3.11 --python 3.12 --python 3.13 --python 3.14 --architecture x86_64" in place.use("3.14 x86_64").stderr
+    assert "--python 3.11 --python 3.12 --python 3.13 --python 3.14 --python 3.15 --python 3.16 --architecture x86_64" in place.use("3.16 x86_64").stderr
 
 
 @pytest.mark.slow

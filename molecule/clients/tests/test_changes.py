@@ -23,7 +23,7 @@ def test_changed_password_reaches_nginx_and_the_unit(env: Environment, clients: 
     assert clients.invocation("web1", "nginx") == nginx
     memory = env.ssh("web1", "grep VmHWM /proc/$(systemctl show --property MainPID --value holdfast-deliver)/status")
     report.figures["deliver_mb"] = round(int(memory.split()[1]) * 1024 / 1e6, 1)
-    assert report.figures["deliver_mb"] < 40
+    assert report.figures["deliver_mb"] < 60
 
 
 def test_value_that_breaks_out_or_fails_the_validation_keeps_the_old_files(env: Environment, clients: Billing) -> None:

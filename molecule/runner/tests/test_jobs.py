@@ -101,7 +101,7 @@ def test_server_with_another_python_is_added_with_the_archive_that_the_refusal_a
     jobs.inventories.append(jobs.project / "with_s1.yml")
     refusal = jobs.run("add_server", "-e", "sso_new_server=s1", succeeds=False)
     assert "a host has Python 3.11 x86_64" in refusal.text
-    jobs.make_archive(*shlex.split(refusal.output.partition("python3 roles/server/files/wheelhouse ")[2].splitlines()[0]))
+    jobs.make_archive(*shlex.split(refusal.output.partition("python3.15 roles/server/files/wheelhouse ")[2].splitlines()[0]))
     report.seconds("add_server", jobs.run("add_server", "-e", "sso_new_server=s1").seconds)
     env.wait_until_healthy(["m1", "m2", "s1"])
 
