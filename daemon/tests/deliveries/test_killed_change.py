@@ -37,7 +37,7 @@ TRACED = {
     "keep_copy",
     "remove_copy",
     "write_atomically",
-    "staged_file",
+    "_new_file",
 }
 
 

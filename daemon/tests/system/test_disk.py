@@ -1,6 +1,8 @@
 """A file is replaced in one step, with the mode that the caller names."""
 
 import stat
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -33,3 +35,11 @@ def test_failed_write_leaves_only_the_old_file(tmp_path: Path) -> None:
     with pytest.raises(OSError, match="the disk is full"):
         write_atomically(file, fail_halfway())
     assert (list(tmp_path.iterdir()), file.read_bytes()) == ([file], b"old")
+
+
+def test_next_write_removes_what_a_killed_process_has_left(tmp_path: Path) -> None:
+    killed = "import os, pathlib, ssod.system.disk as d; d.write_atomically(pathlib.Path('state'), map(os._exit, [9]))"
+    assert subprocess.run([sys.executable, "-c", killed], cwd=tmp_path, check=False).returncode == 9
+    assert list(tmp_path.iterdir())
+    write_atomically(tmp_path / "state", b"whole")
+    assert {file.name: file.read_bytes() for file in tmp_path.iterdir()} == {"state": b"whole"}

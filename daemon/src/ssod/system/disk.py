@@ -3,7 +3,7 @@
 import errno
 import os
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 
@@ -30,18 +30,24 @@ def sync_name(path: Path) -> None:
 def write_atomically(target: Path, data: bytes | Iterable[bytes], *, mode: int = 0o600, sync: bool = True) -> None:
     """Create or replace a file in one step, so that a reader sees the old content or the new one. Raises OSError.
 
-    With `sync`, the file is on the disk when this returns. Without it, a power cut may leave an empty file.
+    With `sync`, the file is on the disk when this returns. Without it, a power cut may leave an empty file. The file must have
+    only one writer, because the temporary name is fixed. So the next write removes what a killed process has left.
     """
-    with staged_file(target, data, mode=mode, sync=sync) as path:
+    path = target.with_name(f".{target.name}.new")
+    path.unlink(missing_ok=True)
+    with _new_file(path, data, mode, sync=sync):
         path.replace(target)
     if sync:
         sync_name(target)
 
 
+def staged_file(target: Path, data: bytes | Iterable[bytes]) -> AbstractContextManager[Path]:
+    """Write a private file beside `target`, and delete it at the end unless the caller has renamed it. Raises OSError."""
+    return _new_file(temporary_path(target), data, 0o600, sync=True)
+
+
 @contextmanager
-def staged_file(target: Path, data: bytes | Iterable[bytes], *, mode: int = 0o600, sync: bool = True) -> Iterator[Path]:
-    """Write a temporary file beside `target`, and delete it at the end unless the caller has renamed it. Raises OSError."""
-    path = temporary_path(target)
+def _new_file(path: Path, data: bytes | Iterable[bytes], mode: int, *, sync: bool) -> Iterator[Path]:
     # O_EXCL follows no link. The directory may belong to another user, who could plant one.
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     try:
