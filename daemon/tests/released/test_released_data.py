@@ -311,6 +311,12 @@ def test_a_recovery_adopts_unsigned_data_only_when_asked(environment: Path, tmp_
     backup = [files / "recipients.age", "--identity-file", files / "identity"]
     copy = [*backup, "--database", database, "--json"]
     ssoctl(server, "database", "migrate", "--database", database)
+    with create_engine(database, poolclass=NullPool).begin() as connection:  # one row does not decide, in either direction
+        real = connection.scalar(text("SELECT signature FROM environment"))
+        connection.execute(text("UPDATE environment SET signature = :it"), {"it": b"signed" if is_unsigned else None})
+    assert json.loads(ssoctl(server, "secret", "prove", *copy))["unsigned"] == is_unsigned
+    with create_engine(database, poolclass=NullPool).begin() as connection:
+        connection.execute(text("UPDATE environment SET signature = :it"), {"it": real})
     proof = json.loads(ssoctl(server, "secret", "prove", *copy))
     assert proof["unsigned"] == is_unsigned
     if is_unsigned:

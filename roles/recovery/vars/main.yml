@@ -119,6 +119,6 @@ _sso_words: >-
 _sso_opened_with: ["--database", "{{ _sso_engine.url }}"]
 _sso_adopts: "{{ sso_adopt_rights | default(false) | bool }}"
 _sso_unsigned_reasons:
-  - the rows of this database are not signed, so the servers would reject them
+  - most rows of this database are not signed, so the servers would reject them
   - "if the old servers signed their rows, somebody has removed the signatures: use an older snapshot or dump"
   - if you trust this one, run this again with -e sso_adopt_rights=true, and read the list of adopted rights

@@ -88,7 +88,7 @@ class Database:
             event.listen(engine, "invalidate", self._on_invalidate)
 
     def use_rights(self, rights: RightsState) -> None:
-        """From now on, sign and check rows with this state. Without it, rows are not signed, and all of them count."""
+        """From now on, sign and check rows with this state. Without it or a keyring, no row counts."""
         self.rights = rights
 
     def use_keyring(self, keyring: Keyring) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, delete, exists, func, insert, select, update
+from sqlalchemy import Connection, delete, func, insert, select, update
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.durations import format_timestamp
@@ -20,7 +20,7 @@ from ssod.db.records import Environment
 from ssod.db.refill import epoch_after_restore
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, ROLE_MEMBERS
+from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, REVOCATIONS, ROLE_MEMBERS, SERVERS, SIGNED_TABLES
 from ssod.db.snapshot_notes import put_mark
 from ssod.errors import RestoreRefused
 from ssod.recovery.old_versions import check_old_versions
@@ -64,13 +64,12 @@ class RecoveryRepository(Repository):
         return DumpContent(configs, mappings, servers, format_timestamp(from_microseconds(changed_at)) if changed_at else None)
 
     def is_unsigned(self) -> bool:
-        """Whether the data is from servers that did not sign their rows. Single rows without a signature do not count."""
+        """Whether the data is from servers that did not sign their rows: most rows lack a signature. Single rows do not decide."""
+        # A recovery deletes the servers, and a revocation needs no signature.
+        tables = [each.table for each in SIGNED_TABLES.values() if each not in (SERVERS, REVOCATIONS)]
         with self._database.read_only_connection() as connection:
-            switch = connection.execute(select(t.environment.c.signature, t.environment.c.disabled_at)).one()
-            has_signed_server = connection.scalar(select(exists().where(t.server.c.signature.is_not(None))))
-        # The first secret signs the switch of SSO. Only `ssoctl sso disable` on a server without the keyring leaves it unsigned.
-        was_disabled_without_keyring = switch.disabled_at is not None and has_signed_server
-        return switch.signature is None and not was_disabled_without_keyring
+            counts = [connection.execute(select(func.count(), func.count(each.c.signature))).one() for each in tables]
+        return sum(rows - signed for rows, signed in counts) > sum(signed for _rows, signed in counts)
 
     def count_values_by_app_and_key(self) -> list[ValueCountByAppAndKey]:
         result: list[ValueCountByAppAndKey] = []

@@ -103,7 +103,7 @@ def require_signed_data(repository: RecoveryRepository) -> None:
     """Raises RestoreRefused if new servers would reject all rows."""
     if repository.is_unsigned():
         raise RestoreRefused(
-            "the rows of this database are not signed, so the servers would reject them",
+            "most rows of this database are not signed, so the servers would reject them",
             next_step="if the old servers signed their rows, somebody has removed the signatures: use an older copy."
             " If you trust this one, add --adopt-rights",
         )
