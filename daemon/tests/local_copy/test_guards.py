@@ -168,7 +168,7 @@ def test_copy_offers_no_mappings_and_no_servers(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         for table, key in (("mapping", ["people", "user:ann"]), ("server", ["m1"]), ("config", ["store"])):
             with pytest.raises(InvalidValue):
-                await site["m2"].copy_offers.read_rows(table, [key])
+                await site["m2"].copy_offers.read_states(table, [key])
 
     on_site(scenario)
 

@@ -1,4 +1,4 @@
-"""Reads YAML or JSON event by event: a whole document could fill the memory, and libyaml crashes on one that is nested deeply.
+"""Reads YAML or JSON event by event: a whole document could fill the memory.
 
 Errors never quote the content. PyYAML is slow to load, so import this module only where YAML is read.
 """
