@@ -63,6 +63,8 @@ def run_tool(*command: str) -> str:
     """
     environment = {"LC_ALL": "C", "PATH": f"{os.environ.get('PATH', os.defpath)}:/usr/sbin"}
     try:
+        # run_command has no time limit.
+        # pylint: disable-next=ansible-bad-function
         done = subprocess.run(command, capture_output=True, env=environment, timeout=COMMAND_TIMEOUT, check=False)  # noqa: S603  fixed commands
         return done.stdout.decode(errors="replace")
     except (OSError, subprocess.TimeoutExpired):

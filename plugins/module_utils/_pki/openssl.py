@@ -32,6 +32,7 @@ def openssl_verify_errors(certificate: PemFile, ca_file: PemFile, usages: t.Sequ
         for usage in usages:
             purpose = {"serverAuth": "sslserver", "clientAuth": "sslclient"}[usage]
             command = [openssl, "verify", "-purpose", purpose, "-CAfile", paths[1], "-untrusted", paths[0], paths[0]]
+            # pylint: disable-next=ansible-bad-function
             process = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)  # noqa: S603
             reasons += re.findall(r"^error \d+ at \d+ depth lookup: ?(.+)$", process.stdout + process.stderr, re.MULTILINE)
     hint = " (its CA may certify only the names and addresses in its name constraints)"
