@@ -151,8 +151,11 @@ def test_plugins_never_import_the_daemon() -> None:
     """
     files = sorted(PLUGINS.rglob("*.py"))
     assert files
-    assert [path for path in files if any(name.split(".")[0] == "ssod" for name in imports(path))] == [
-        PLUGINS / "plugin_utils/_client/mock.py"
+    # The Python of a host, with which these tests also run, cannot parse the code for the control node.
+    statement = re.compile(r"^ *(lazy )?(from ssod[\w.]* import |import ssod\b)", re.MULTILINE)
+    assert [path for path in files if statement.search(path.read_text())] == [
+        PLUGINS / "module_utils/_environment_state.py",  # in the text of a program for the Python of ssod
+        PLUGINS / "plugin_utils/_client/mock.py",
     ]
     shared = {f"ssod.deliveries.{name}" for name in ("template", "escapes", "formats", "errors")}
     for name in set().union(*(imports(SOURCE.parent / f"{each.replace('.', '/')}.py") for each in shared)):
