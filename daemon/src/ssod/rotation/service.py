@@ -14,6 +14,7 @@ continue with the next step.
 
 import asyncio
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
@@ -40,6 +41,8 @@ from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).
 PEER_KEY_QUERY_TIMEOUT_SECONDS = 10.0
+# Seconds between two questions whether a server has checked its local copy.
+LOCAL_COPY_POLL_SECONDS = 0.1
 # The size of the batches that re-encrypt the last signatures.
 SIGNATURE_BATCH_ROWS = 2000
 UNKNOWN_AGE = "its age is uncertain until the master has seen steady clocks for 24 hours: prune it then, or with --days 0"
@@ -271,20 +274,24 @@ class RotationService(ServiceBase):
             if each.key_id != current.hex():
                 return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
         servers = list(self._node.view.enrolled.values())
-        for server, is_waiting in zip(servers, await asyncio.gather(*map(self._has_rows_to_re_encrypt, servers)), strict=True):
-            if is_waiting:
+        for server, is_ready in zip(servers, await asyncio.gather(*map(self._wait_for_local_copy, servers)), strict=True):
+            if not is_ready:
                 return f"{server.name} has not confirmed that it has re-encrypted the rows that only its local copy has: try again"
         return None
+
+    async def _wait_for_local_copy(self, server: ServerRecord) -> bool:
+        """Whether the server's local copy needs no retired secret. Finding that out takes a moment after a start or a rotation."""
+        with suppress(TimeoutError, PeerFailed):
+            async with asyncio.timeout(PEER_KEY_QUERY_TIMEOUT_SECONDS):
+                while await self._has_rows_to_re_encrypt(server):  # noqa: ASYNC110  another server sends no notice
+                    await asyncio.sleep(LOCAL_COPY_POLL_SECONDS)
+                return True
+        return False
 
     async def _has_rows_to_re_encrypt(self, server: ServerRecord) -> bool:
         if server.name == self._node.state.server:
             return self._copy.has_rows_to_re_encrypt
-        try:
-            return (
-                await self._peers.read_copied_states(server, "config", [], PEER_KEY_QUERY_TIMEOUT_SECONDS)
-            ).has_rows_to_re_encrypt
-        except PeerFailed:
-            return True
+        return (await self._peers.read_copied_states(server, "config", [], PEER_KEY_QUERY_TIMEOUT_SECONDS)).has_rows_to_re_encrypt
 
     async def re_encrypt(self, call: Call, after: ValuePlace | OldVersionKey | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt one batch of values or old versions. Raises NotMaster, StaleEpoch, VersionConflict."""
