@@ -1,5 +1,5 @@
-"""Several servers see the same event, but only one reports it. The database chooses this server. Without the database, only the
-former master reports.
+"""Several servers see the same event, but only one reports it. The database chooses this server. Without the database, the
+former master and the standbys report.
 """
 
 from __future__ import annotations
@@ -8,9 +8,11 @@ from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 
 import pytest
+from alert_receivers import FakeReceivers
 from simulation import ADMIN, Host, World
 from sqlalchemy import event, insert, update
 
+from ssod.alerts.outbox import RESEND_AFTER_SECONDS
 from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
 from ssod.common.executor import BlockingExecutor
@@ -33,7 +35,8 @@ class Alerter:
         self.news: list[AlertEvent] = []
         host.node.certificate.set_expiry(host.node.clock.now().utc + timedelta(days=100))
         repository = AlertRepository(host.database)
-        self.events = AlertService(host.node, repository, BlockingExecutor(1), AlertThresholds(), self.news.append)
+        self.receivers = FakeReceivers(self.news)
+        self.events = AlertService(host.node, repository, BlockingExecutor(1), AlertThresholds(), self.receivers)
 
     @property
     def sent_alerts(self) -> list[tuple[str, str, bool]]:
@@ -53,6 +56,7 @@ async def check_all(create_alerters: list[Alerter]) -> None:
     for teller in create_alerters:
         await teller.host.ha.fetcher.refresh()
         await teller.events.check_and_notify()
+        await teller.events.outbox.sync()
 
 
 def sent_by_all(create_alerters: list[Alerter]) -> list[tuple[str, str, bool]]:
@@ -133,11 +137,55 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
     run(scenario)
 
 
-def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
-    """The database may be lost for up to a minute without a report. Other servers cannot know whether the loss was reported."""
+def age_events(host: Host, seconds: float) -> None:
+    with host.database.transaction() as connection:
+        connection.execute(update(t.told_event).values(began_at=t.told_event.c.began_at - seconds))
 
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+def test_standby_sends_the_event_of_a_dead_server_unless_it_has_arrived(run: Run, has_arrived: bool) -> None:
     async def scenario(world: World) -> None:
-        every = await create_alerters(world, "m1", "m2", "s1")
+        m1, m2, s1 = await create_alerters(world, "m1", "m2", "s1")
+        s1.receivers.is_down = not has_arrived
+        await m1.host.mastership.deactivate(ADMIN, dry_run=False)
+        await check_all([s1, m2])
+        world.clock.seconds += 15
+        await check_all([s1, m2])
+        assert m2.sent_alerts == []
+        age_events(m2.host, RESEND_AFTER_SECONDS)
+        for _ in range(3):
+            await check_all([m2])
+        assert sent_by_all([s1, m2]) == [LOST]
+
+    run(scenario)
+
+
+def test_server_drops_the_beginning_of_an_event_whose_end_another_one_has_sent(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await create_alerters(world, "m1", "s1")
+        s1.receivers.is_down = True
+        await m1.host.mastership.deactivate(ADMIN, dry_run=False)
+        await check_all([s1])
+        world.clock.seconds += 15
+        await check_all([s1])
+        assert list(s1.receivers.pending) == [("SsoMasterLost", "")]
+        await m1.host.mastership.activate(ADMIN, None, dry_run=False)
+        await check_all([m1, s1])
+        assert (m1.sent_alerts, s1.receivers.pending) == ([FOUND], {})
+
+    run(scenario)
+
+
+@pytest.mark.parametrize(
+    ("running", "senders"),
+    [(["m1", "m2", "s1"], ["m1", "m2"]), (["m2", "s1"], ["m2"]), (["s1", "s2"], ["s1"])],
+    ids=["the master runs", "the master is dead", "there is no standby"],
+)
+def test_lost_database_is_reported_after_a_minute(run: Run, running: list[str], senders: list[str]) -> None:
+    async def scenario(world: World) -> None:
+        every = await create_alerters(world, *dict.fromkeys(["m1", *running]))
+        if "m1" not in running:
+            world.network.disconnected.add(every.pop(0).host.node.state.server)
         for teller in every:
             teller.host.database.lost = True
         await check_all(every)
@@ -147,12 +195,14 @@ def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
         world.clock.seconds += 1
         for _ in range(3):
             await check_all(every)
-        assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", True)]
+        assert sent_by_all(every) == [("SsoDatabaseUnreachable", name, True) for name in senders]
         for teller in every:
             teller.host.database.lost = False
         for _ in range(3):
             await check_all(every)
-        assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
+        assert sent_by_all(every) == [
+            ("SsoDatabaseUnreachable", name, is_firing) for name in senders for is_firing in (True, False)
+        ]
         assert every[0].news[0].began_at == every[0].news[1].began_at
 
     run(scenario)
@@ -228,7 +278,7 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
         for _ in range(3):
             await check_all(every)
             world.clock.seconds += 60
-        assert sent_by_all(every) == []
+        assert {each[0] for each in sent_by_all(every)} == {"SsoDatabaseUnreachable"}
 
     run(scenario)
 

@@ -1,16 +1,16 @@
-"""Messages to a receiver are delivered in order. Each is tried a few times, and then given up with a log entry."""
+"""A message is repeated until its receiver has it."""
 
 from __future__ import annotations
 
-import asyncio
 import os
 import signal
 from pathlib import Path
 
 import pytest
+import skipping_loop
 from waiting import wait_for
 
-from ssod.alerts.delivery import MAX_QUEUED_ALERTS, AlertDeliveryQueue
+from ssod.alerts.delivery import MAX_RETRY_SECONDS, AlertDeliveryQueue
 from ssod.alerts.exec_sink import AlertProgramSink, find_unsafe_program_reason
 from ssod.common.ports import AlertDeliveryFailed
 
@@ -28,36 +28,35 @@ class Receiver:
             raise AlertDeliveryFailed("it answered 500")
 
 
-@pytest.mark.parametrize(("refusals", "attempts", "delivered"), [(0, 1, True), (3, 4, True), (4, 4, False), (9, 4, False)])
-def test_delivery_is_tried_four_times(refusals: int, attempts: int, delivered: bool, capfd: pytest.CaptureFixture[str]) -> None:
-    counted: list[bool] = []
-    receiver = Receiver(refusals)
-    queue = AlertDeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
+LOST, OLD = ("SsoMasterLost", ""), ("SsoSecretOld", "")
+
+
+def test_message_is_repeated_until_it_arrives() -> None:
+    attempts: list[bool] = []
+    queue = AlertDeliveryQueue("webhook", Receiver(refusals=200), attempts.append)
 
     async def scenario() -> None:
-        queue.put("SsoMasterLost", b"body")
-        await queue.deliver_next()
+        queue.put(LOST, b"body")
+        while LOST in queue:
+            await queue.deliver_all()
 
-    asyncio.run(scenario())
-    assert (receiver.got, counted) == ([b"body"] * attempts, [delivered])
-    assert ("failed to deliver" in capfd.readouterr().err) is not delivered
+    assert 3600 < skipping_loop.run(scenario) < 200 * MAX_RETRY_SECONDS
+    assert attempts == [False] * 200 + [True]
 
 
-def test_message_is_dropped_and_counted_if_the_queue_is_full() -> None:
-    """The waiting messages are still delivered in order."""
-    counted: list[bool] = []
-    receiver = Receiver(0)
-    queue = AlertDeliveryQueue("webhook", receiver, counted.append)
+def test_end_replaces_a_beginning_that_has_not_arrived_and_a_refused_message_holds_no_other_back() -> None:
+    receiver = Receiver(refusals=1)
+    queue = AlertDeliveryQueue("webhook", receiver, lambda _has_arrived: None)
 
     async def scenario() -> None:
-        for number in range(MAX_QUEUED_ALERTS + 1):
-            queue.put("SsoMasterLost", str(number).encode())
-        assert counted == [False]
-        for _ in range(MAX_QUEUED_ALERTS):
-            await queue.deliver_next()
+        queue.put(LOST, b"firing")
+        queue.put(OLD, b"other")
+        await queue.deliver_all()
+        queue.put(LOST, b"resolved")
+        await queue.deliver_all()
 
-    asyncio.run(scenario())
-    assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED_ALERTS)]
+    assert skipping_loop.run(scenario) == 0
+    assert (receiver.got, LOST in queue) == ([b"firing", b"other", b"resolved"], False)
 
 
 def write_program(path: Path, script: str) -> Path:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 
 import pytest
+from alert_receivers import FakeReceivers
 from history_fixtures import FIELDS, OWNER, USER, OnServers, caller, config, define, read, write
 from pki import certificate_until
 from simulation import ADMIN, Host
 from sqlalchemy import update
 
 from ssod.alerts.expiry_notifier import MAX_QUEUED_EXPIRY_EVENTS, ExpiryNotifier
+from ssod.alerts.outbox import AlertOutbox
 from ssod.alerts.repository import AlertRepository
 from ssod.core.alerts.alertmanager import AlertEvent
 from ssod.core.field_dates import FieldDate
@@ -102,7 +104,10 @@ def test_forged_notes_keep_no_value_from_being_read_or_written(on_servers: OnSer
 
 
 def notifier(host: Host, sent: list[AlertEvent]) -> ExpiryNotifier:
-    return ExpiryNotifier(host.expiring, AlertRepository(host.database), host.executor, sent.append, lambda: 0)
+    repository = AlertRepository(host.database)
+    return ExpiryNotifier(
+        host.expiring, repository, host.executor, AlertOutbox(host.node, repository, host.executor, FakeReceivers(sent))
+    )
 
 
 def test_each_event_is_sent_once_by_one_of_two_notifiers(on_servers: OnServers) -> None:

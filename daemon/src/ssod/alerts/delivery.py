@@ -1,61 +1,62 @@
-"""Sends messages about events to a webhook or a program, one after the other, in the background. If a message cannot be delivered,
-tries it again a few times.
-"""
+"""Sends messages about events to a webhook or a program, in the background, and repeats each one until it has arrived."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 from ssod.common.ports import AlertDeliveryFailed
 from ssod.system import log
 
-# How long to wait before the second, third and fourth attempt (seconds).
-DELIVERY_RETRY_DELAYS = (1.0, 5.0, 20.0)
-# If the receiver does not answer, at most this many messages wait for it. Later ones are dropped.
-MAX_QUEUED_ALERTS = 100
+# The pause after a failure doubles from the first value to the second (seconds).
+MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 1.0, 30.0
+
+# The name of an event, and its subject.
+AlertKey = tuple[str, str]
 
 
 class AlertDeliveryQueue:
-    """`count` is called for each message: with True if it was delivered, otherwise with False."""
+    """Holds only the newest message of each event, so a beginning never arrives after its end.
 
-    def __init__(
-        self,
-        receiver: str,
-        deliver: Callable[[bytes], Awaitable[None]],
-        count: Callable[[bool], None],
-        retry_delays: tuple[float, ...] = DELIVERY_RETRY_DELAYS,
-    ) -> None:
+    `on_attempt` is called after each attempt, with whether the message has arrived.
+    """
+
+    def __init__(self, receiver: str, deliver: Callable[[bytes], Awaitable[None]], on_attempt: Callable[[bool], None]) -> None:
         self._receiver = receiver
         self._deliver = deliver
-        self._count = count
-        self._retry_delays = retry_delays
-        self._queue: asyncio.Queue[tuple[str, bytes]] = asyncio.Queue(MAX_QUEUED_ALERTS)
+        self._on_attempt = on_attempt
+        self._messages: dict[AlertKey, bytes] = {}
+        self._has_new_message = asyncio.Event()
+        self._retry_seconds = MIN_RETRY_SECONDS
 
-    @property
-    def length(self) -> int:
-        return self._queue.qsize()
+    def __contains__(self, key: AlertKey) -> bool:
+        return key in self._messages
 
-    def put(self, event: str, body: bytes) -> None:
+    def put(self, key: AlertKey, body: bytes) -> None:
+        self._messages[key] = body
+        self._has_new_message.set()
+
+    def discard(self, key: AlertKey) -> None:
+        self._messages.pop(key, None)
+
+    async def deliver_all(self) -> None:
+        """Wait until there is something to do, and then try each message once. So a refused message holds no other one back."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(self._retry_seconds if self._messages else None):
+                await self._has_new_message.wait()
+        is_retry = not self._has_new_message.is_set()
+        self._has_new_message.clear()
+        self._retry_seconds = min(2 * self._retry_seconds, MAX_RETRY_SECONDS) if is_retry else MIN_RETRY_SECONDS
+        for key in list(self._messages):
+            if key in self._messages:
+                self._on_attempt(await self._attempt(key, self._messages[key]))
+
+    async def _attempt(self, key: AlertKey, body: bytes) -> bool:
         try:
-            self._queue.put_nowait((event, body))
-        except asyncio.QueueFull:
-            self._give_up(event, f"{MAX_QUEUED_ALERTS} other events are already queued")
-
-    async def deliver_next(self) -> None:
-        event, body = await self._queue.get()
-        for delay in (*self._retry_delays, None):
-            try:
-                await self._deliver(body)
-            except (AlertDeliveryFailed, OSError) as error:
-                if delay is None:
-                    self._give_up(event, str(error))
-                    return
-                log.warning("retrying the delivery of an event", event_name=event, receiver=self._receiver, why=str(error))
-                await asyncio.sleep(delay)
-            else:
-                self._count(True)
-                log.info("delivered an event", event_name=event, receiver=self._receiver)
-                return
-
-    def _give_up(self, event: str, why: str) -> None:
-        self._count(False)
-        log.error("failed to deliver an event", event_name=event, receiver=self._receiver, why=why)
+            await self._deliver(body)
+        except (AlertDeliveryFailed, OSError) as error:
+            log.warning("retrying the delivery of an event", event_name=key[0], receiver=self._receiver, why=str(error))
+            return False
+        if self._messages.get(key) is body:
+            del self._messages[key]
+        log.info("delivered an event", event_name=key[0], receiver=self._receiver)
+        return True

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from ssod.alerts import exec_sink
-from ssod.alerts.delivery import AlertDeliveryQueue
+from ssod.alerts.delivery import AlertDeliveryQueue, AlertKey
 from ssod.alerts.expiry_notifier import ExpiryNotifier
 from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
@@ -18,14 +18,14 @@ from ssod.db.database import Database
 from ssod.expiring.service import CHECK_INTERVAL, ExpiringService
 from ssod.node.state import Node
 from ssod.system import log
-from ssod.system.tasks import BackgroundLoop, repeat_every, repeat_forever
+from ssod.system.tasks import BackgroundLoop, repeat_every, repeat_forever, spawn_background_task
 
 # Seconds between two checks for events. By default, an event must last for at least three checks before it is sent.
 ALERT_CHECK_INTERVAL = 5.0
 
 
 class AlertMonitor:
-    """Does nothing if no receiver is configured."""
+    """Implements `AlertReceivers`. Does nothing if no receiver is configured."""
 
     def __init__(  # noqa: PLR0913  the last three are the sources and the counter of events
         self,
@@ -39,32 +39,45 @@ class AlertMonitor:
     ) -> None:
         events = config.events
         self._source = AlertSource(events.environment, config.server.address, events.runbooks)
+        self._count = count
         self._queues: list[AlertDeliveryQueue] = []
         if events.webhook is not None:
             webhook = WebhookSink(events.webhook, events.webhook_ca, (config.tls.certificate, config.tls.key))
-            self._queues.append(AlertDeliveryQueue("webhook", webhook, count))
+            self._queues.append(AlertDeliveryQueue("webhook", webhook, self._note_attempt))
         if events.program is not None:
             program_executor = BlockingExecutor(1, exec_sink.ALERT_PROGRAM_TIMEOUT + 5, disk_timeout_error)
             self._queues.append(
-                AlertDeliveryQueue(events.program, partial(program_executor, exec_sink.AlertProgramSink(events.program)), count)
+                AlertDeliveryQueue(
+                    events.program, partial(program_executor, exec_sink.AlertProgramSink(events.program)), self._note_attempt
+                )
             )
             unsafe = exec_sink.find_unsafe_program_reason(events.program)
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
         thresholds = AlertThresholds(events.master_lost_after, events.certificate_days, events.secret_days)
-        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert, snapshots)
-        self._expiry = ExpiryNotifier(expiring, AlertRepository(database), executor, self._enqueue_alert, self._count_queued)
+        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self, snapshots)
+        self._expiry = ExpiryNotifier(expiring, AlertRepository(database), executor, self._alerts.outbox)
 
     def background_loops(self) -> Iterator[BackgroundLoop]:
         if self._queues:
             yield repeat_every(ALERT_CHECK_INTERVAL, self._alerts.check_and_notify)
+            yield repeat_every(ALERT_CHECK_INTERVAL, self._alerts.outbox.sync)
             yield repeat_every(CHECK_INTERVAL, self._expiry.check_and_notify)
-        yield from (repeat_forever(queue.deliver_next) for queue in self._queues)
+        yield from (repeat_forever(queue.deliver_all) for queue in self._queues)
 
-    def _count_queued(self) -> int:
-        return max(queue.length for queue in self._queues)
+    def _note_attempt(self, is_delivered: bool) -> None:
+        self._count(is_delivered)
+        if is_delivered:
+            spawn_background_task(self._alerts.outbox.sync())
 
-    def _enqueue_alert(self, alert: AlertEvent) -> None:
-        body = encode_alertmanager_message(alert, self._source)
+    def send(self, event: AlertEvent) -> None:
+        body = encode_alertmanager_message(event, self._source)
         for queue in self._queues:
-            queue.put(alert.event, body)
+            queue.put((event.event, event.subject), body)
+
+    def is_pending(self, key: AlertKey) -> bool:
+        return any(key in queue for queue in self._queues)
+
+    def cancel(self, key: AlertKey) -> None:
+        for queue in self._queues:
+            queue.discard(key)

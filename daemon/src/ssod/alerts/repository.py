@@ -4,7 +4,7 @@ records it first may send it.
 Times are by the database's clock.
 """
 
-from sqlalchemy import ColumnElement, Connection, func, insert, select, update
+from sqlalchemy import ColumnElement, Connection, delete, func, insert, select, update
 
 from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertNotification, SentAlert
@@ -21,11 +21,30 @@ from ssod.failover.repository import read_standby_reports
 # Delete an event this long after its end (seconds). This must be longer than ALERT_HOLD_OFF_SECONDS.
 ENDED_ALERT_RETENTION_SECONDS = 86_400.0
 
+# Until an event has arrived, the table also has a copy of its row, with this prefix in the name.
+_UNSENT_PREFIX = "unsent "
+_IS_UNSENT = t.told_event.c.event.startswith(_UNSENT_PREFIX)
+
+
+def _read_rows(connection: Connection, condition: ColumnElement[bool]) -> tuple[SentAlert, ...]:
+    rows = connection.execute(select(t.told_event).where(condition))
+    return tuple(
+        SentAlert(row.event.removeprefix(_UNSENT_PREFIX), row.subject, row.value, row.began_at, row.ended_at) for row in rows
+    )
+
 
 def _read_sent(connection: Connection) -> tuple[SentAlert, ...]:
-    return tuple(
-        SentAlert(row.event, row.subject, row.value, row.began_at, row.ended_at) for row in connection.execute(select(t.told_event))
-    )
+    return _read_rows(connection, ~_IS_UNSENT)
+
+
+def _unsent_row_of(alert: SentAlert) -> ColumnElement[bool]:
+    return (t.told_event.c.event == _UNSENT_PREFIX + alert.event) & (t.told_event.c.subject == alert.subject)
+
+
+def _add_unsent(connection: Connection, alert: SentAlert) -> SentAlert:
+    connection.execute(delete(t.told_event).where(_unsent_row_of(alert)))
+    connection.execute(insert(t.told_event).values(alert._replace(event=_UNSENT_PREFIX + alert.event)._asdict()))
+    return alert
 
 
 def _is_still_open(sent: SentAlert) -> ColumnElement[bool]:
@@ -40,6 +59,18 @@ class AlertRepository(Repository):
     def read_sent(self) -> tuple[SentAlert, ...]:
         with self._database.read_only_connection() as connection:
             return _read_sent(connection)
+
+    def read_unsent(self) -> tuple[tuple[SentAlert, ...], float]:
+        """The events that have not arrived yet, and the present time."""
+        with self._database.read_only_connection() as connection:
+            return _read_rows(connection, _IS_UNSENT), read_database_clock(connection)
+
+    def record_delivery(self, alert: SentAlert) -> None:
+        """A later message about the same event stays unsent."""
+        event = t.told_event.c
+        is_same = (event.began_at == alert.began_at) & (event.ended_at == alert.ended_at)
+        with self._database.transaction() as connection:
+            connection.execute(delete(t.told_event).where(_unsent_row_of(alert), is_same))
 
     def read_environment_view(self, servers: bool) -> EnvironmentAlertFacts:
         """Read what is needed to check the events. `servers` says whether to read the enrolled servers too."""
@@ -81,7 +112,7 @@ class AlertRepository(Repository):
             repeated = connection.execute(
                 update(t.told_event).where(_is_still_open(sent)).values(value=value, began_at=now)
             ).rowcount
-        return sent._replace(value=value, began_at=now) if repeated == 1 else None
+            return _add_unsent(connection, sent._replace(value=value, began_at=now)) if repeated == 1 else None
 
     def record_start(self, event: str, subject: str, value: str) -> SentAlert | None:
         """Record the beginning of an event. If this returns an event, the caller must send it. If this returns None, another server
@@ -100,11 +131,11 @@ class AlertRepository(Repository):
                 )
                 sent = SentAlert(event, subject, value, now, None)
                 if connection.execute(reopen).rowcount == 1:
-                    return sent
+                    return _add_unsent(connection, sent)
                 if connection.execute(select(t.told_event.c.event).where(*same)).first():
                     return None
                 connection.execute(insert(t.told_event).values(sent._asdict()))
-                return sent
+                return _add_unsent(connection, sent)
         except VersionConflict:  # another server has recorded the event at the same moment
             return None
 
@@ -115,4 +146,4 @@ class AlertRepository(Repository):
         with self._database.transaction() as connection:
             now = read_database_clock(connection)
             ended = connection.execute(update(t.told_event).where(_is_still_open(sent)).values(ended_at=now)).rowcount
-        return sent._replace(ended_at=now) if ended == 1 else None
+            return _add_unsent(connection, sent._replace(ended_at=now)) if ended == 1 else None

@@ -1,8 +1,8 @@
 """Notifies people of events, such as a lost master. Several servers may see the same event. The first server that records the event
 in the database sends the notification.
 
-If the database itself is lost, servers cannot record events. Then only the server that was the master sends a notification, which
-says that this server cannot reach the database.
+If the database itself is lost, servers cannot record events. Then the server that was the master reports that. It may be dead, so
+the servers that could follow it report it too.
 
 Rejected rows are not recorded either: whoever forged them could also forge the record. Each server reports them itself.
 """
@@ -10,6 +10,7 @@ Rejected rows are not recorded either: whoever forged them could also forge the 
 from collections.abc import Callable
 from datetime import datetime
 
+from ssod.alerts.outbox import AlertOutbox, AlertReceivers
 from ssod.alerts.repository import AlertRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
@@ -18,7 +19,6 @@ from ssod.core.alerts.kinds import (
     ALERT_DATABASE_UNREACHABLE,
     ALERT_ROWS_REJECTED,
     AlertCondition,
-    AlertNotification,
     AlertStartTimes,
     AlertThresholds,
     are_all_alerts_sent,
@@ -34,7 +34,7 @@ from ssod.node.state import Node
 
 
 class AlertService:
-    """Use this only from the event loop's thread. `send` must not block."""
+    """Use this only from the event loop's thread."""
 
     def __init__(
         self,
@@ -42,14 +42,15 @@ class AlertService:
         repository: AlertRepository,
         executor: BlockingExecutor,
         thresholds: AlertThresholds,
-        send: Callable[[AlertEvent], None],
+        receivers: AlertReceivers,
         snapshots: Callable[[], SnapshotAlertFacts] = SnapshotAlertFacts,
     ) -> None:
         self._node = node
         self._repository = repository
         self._executor = executor
         self._thresholds = thresholds
-        self._send = send
+        self._send = receivers.send
+        self.outbox = AlertOutbox(node, repository, executor, receivers)
         self._snapshots = snapshots
         self._active_since: AlertStartTimes = {}
         # For the events that are not recorded in the database: since when each is active, and when its beginning was sent.
@@ -67,7 +68,9 @@ class AlertService:
         state = self._node.state
         is_database_lost = state.database_error is not None
         self._notify_without_database(ALERT_ROWS_REJECTED, is_active=bool(self._node.rights.problems))
-        self._notify_without_database(ALERT_DATABASE_UNREACHABLE, is_active=is_database_lost, may_send=state.master == state.server)
+        self._notify_without_database(
+            ALERT_DATABASE_UNREACHABLE, is_active=is_database_lost, may_send=self._reports_lost_database()
+        )
         if is_database_lost:
             self._active_since, self._settled, self._reachable_since = (
                 {},
@@ -79,6 +82,15 @@ class AlertService:
             await self._check_conditions()
         except DatabaseUnavailable:
             return  # the database poller reports that the database is lost
+
+    def _reports_lost_database(self) -> bool:
+        node, state = self._node, self._node.state
+        if state.master == state.server:
+            return True
+        others = [each for each in node.view.enrolled.values() if each.name != state.master]
+        first = min(others, key=lambda each: (not each.may_become_master, each.name), default=None)
+        is_next = node.settings.may_become_master or first is None or first.name == state.server
+        return is_next and not node.is_attached and node.health.server_removed_message is None
 
     def _notify_without_database(self, event: str, *, is_active: bool, may_send: bool = True) -> None:
         """Send the beginning or the end of an event about this server, if it is due. Only this process remembers that."""
@@ -110,7 +122,7 @@ class AlertService:
                 return
             view = await self._read_environment_view(servers=False)
         for each in due_alert_notifications(stable, view.sent, view.now):
-            await self._claim_and_send(each)
+            await self.outbox.send(each)
         self._settled = stable if are_all_alerts_sent(stable, view.sent) else None
 
     async def _read_environment_view(self, *, servers: bool) -> EnvironmentAlertFacts:
@@ -122,7 +134,7 @@ class AlertService:
         lost_rows = f"the database has lost configurations: {HINT_DECIDE}" if node.rights.decisions.has_undecided_loss() else None
         return LocalAlertFacts(
             node.state.server,
-            node.state.server in self._node.view.enrolled and node.certificate.removal_message is None,
+            node.state.server in self._node.view.enrolled and node.health.server_removed_message is None,
             node.is_attached,
             node.mastership is Mastership.ACTIVE,
             node.keyring is None and known is not None and known.current_key_id is not None,
@@ -146,7 +158,3 @@ class AlertService:
             self._confirmation = (confirmation, self._node.view.synced_at)
             return confirmation is None
         return self._node.view.synced_at - first_seen > MASTER_LEASE_SECONDS
-
-    async def _claim_and_send(self, notification: AlertNotification) -> None:
-        if (sent := await self._executor(self._repository.record, notification)) is not None:
-            self._send(AlertEvent.of(sent, notification.condition.detail))

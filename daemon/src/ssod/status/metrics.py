@@ -263,7 +263,7 @@ class Metrics:
         self._events_delivered = Counter(
             "ssod_events_told", "Events delivered to the webhook or the program.", registry=self._registry
         )
-        self._events_failed = Counter("ssod_events_failed", "Events that could not be delivered.", registry=self._registry)
+        self._events_failed = Counter("ssod_events_failed", "Failed attempts to deliver an event.", registry=self._registry)
 
     def count_crypto_operations(self, operation: str, values: int) -> None:
         self._values[operation] += values

@@ -37,7 +37,9 @@ class AlertEvent(NamedTuple):
     @classmethod
     def of(cls, sent: SentAlert, detail: str) -> "AlertEvent":
         ended_at = None if sent.ended_at is None else datetime.fromtimestamp(sent.ended_at, UTC)
-        return cls(sent.event, sent.subject, sent.value, datetime.fromtimestamp(sent.began_at, UTC), ended_at, detail)
+        # The row of a value that expires has its date, and the number of days of the last warning.
+        value = sent.value.partition(" ")[0] if sent.event == ALERT_VALUE_EXPIRES else sent.value
+        return cls(sent.event, sent.subject, value, datetime.fromtimestamp(sent.began_at, UTC), ended_at, detail)
 
 
 class AlertSource(NamedTuple):

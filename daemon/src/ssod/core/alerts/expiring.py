@@ -53,10 +53,6 @@ def due_expiry_notifications(values: Iterable[ExpiringValue], sent: Iterable[Sen
     yield from due_alert_notifications([*active.values(), *ended], known, now)
 
 
-def date_of_event(sent: SentAlert) -> str:
-    return sent.value.partition(" ")[0]
-
-
 def _condition(value: ExpiringValue, days: int, now: float) -> AlertCondition:
     when = "has expired" if value.expiry.at <= now else f"expires within {days} day{'s' * (days != 1)}"
     detail = (
