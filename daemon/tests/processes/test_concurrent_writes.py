@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -92,7 +93,8 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
     """PostgreSQL then reports a commit, which a failover would lose. A repetition finds the value, and must wait too."""
     own_postgres.execute("ALTER SYSTEM SET client_min_messages = error")
     own_postgres.execute("SELECT pg_reload_conf()")
-    m1 = fleet("m1", url=own_postgres.url())["m1"]
+    m1, s1 = fleet("m1", "s1", url=own_postgres.url()).servers
+    s1.send(signal.SIGSTOP)  # so that it learns nothing of the cancelled waits
     own_postgres.execute("ALTER SYSTEM SET synchronous_standby_names = 'absent'")
     own_postgres.execute("SELECT pg_reload_conf()")
     cancel = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
@@ -108,9 +110,10 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
         status, problem = write_and_cancel(*request)
         assert (status, "a failover could lose it" in str(problem)) == (503, True), problem
     assert m1.call("GET", f"{PATH}/db")[0] == 200
-    for name in ("db", "absent"):  # a module would report `ok` after these reads
+    s1.send(signal.SIGCONT)
+    for server, name in ((s1, "db"), (m1, "db"), (m1, "absent")):  # a module would report `ok` after these reads
         with ThreadPoolExecutor(1) as pool:
-            read = pool.submit(m1.exchange, "GET", f"{PATH}/{name}", None, {"holdfast-replicated": "required"})
+            read = pool.submit(server.exchange, "GET", f"{PATH}/{name}", None, {"holdfast-replicated": "required"})
             wait_for(lambda read=read: own_postgres.value(cancel) is not None and read.done(), "the read has ended")
         assert (read.result()[0].status, b"a failover could lose it" in read.result()[1]) == (503, True)
     own_postgres.execute("ALTER SYSTEM RESET synchronous_standby_names")

@@ -53,7 +53,7 @@ _NO_CONTENT = Response(b"", 204)
 _SERVER_OPTIONS_ROUTE = Route("OPTIONS", "*", lambda _: None, RouteSpec("Check the server", OPEN_TO_ANYBODY, None), read_only=True)
 
 PendingResponse = Coroutine[Any, Any, Response]
-# With this header, a read of the store fails while the database's synchronous replica lacks a change that this server has made.
+# With this header, a read of the store fails while the database's synchronous replica lacks a change that the answer may show.
 REPLICATED_HEADER = b"holdfast-replicated"
 
 
@@ -77,7 +77,7 @@ class Exchange(msgspec.Struct, frozen=True):
 class AppContext:
     """What the apps of all listeners share. `on_refusal` is called with the error of each refused request. `admit` decides
     whether the caller may send a large body, before it is read. `confirm_commits` waits until the database's synchronous
-    replica has all commits before a time of the monotonic clock. With None, it waits only for those whose own wait was cancelled.
+    replica has all commits before a time of the monotonic clock.
     """
 
     callers: CallerResolver
@@ -86,7 +86,7 @@ class AppContext:
     on_refusal: Callable[[SsodError], None]
     admit: LargeBodyAuthorizer
     is_database_lost: Callable[[], bool] = lambda: False
-    confirm_commits: Callable[[float | None], Awaitable[None]] | None = None
+    confirm_commits: Callable[[float], Awaitable[None]] | None = None
 
 
 class App:
@@ -232,7 +232,7 @@ class App:
             return _to_response(result) if result is None or isinstance(result, msgspec.Struct) else await _await_response(result)
         finally:
             if self._confirm_commits is not None:
-                await self._confirm_commits(None)
+                await self._confirm_commits(time.monotonic())
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
         return self._handle_error("", "", peer, f"{self._tracking_prefix}-{next(self._request_counter)}", error)

@@ -29,8 +29,8 @@ class ServerEndpoints:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
 
-        async def confirm_commits(before: float | None) -> None:
-            if not context.database.has_confirmed_commits(context.database.wait_cancelled_at if before is None else before):
+        async def confirm_commits(before: float) -> None:
+            if not context.database.has_confirmed_commits(before):
                 await context.executor(context.database.confirm_commits)
 
         shared = AppContext(

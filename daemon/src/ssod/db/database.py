@@ -79,8 +79,6 @@ class Database:
         self.newer: PeerEpoch | None = None
         # A synchronous replica has all commits before this time of the monotonic clock.
         self._confirmed_at = float("-inf")
-        # When the wait for that replica was last cancelled. Readers see the change, although a failover could lose it.
-        self.wait_cancelled_at = float("-inf")
         self._has_connected = False
         event.listen(engine, "connect", self._note_connected)
         if self.dialect_name == "postgresql":
@@ -240,7 +238,6 @@ class Database:
                         self._on_transaction_success(connection.connection.dbapi_connection)
                 signer.commit()
                 if cancelled_waits:
-                    self.wait_cancelled_at = time.monotonic()
                     raise DatabaseUnavailable(
                         f"the SSO database has the change, but a failover could lose it: {cancelled_waits[0]}",
                         next_step="bring its synchronous replica back, then repeat this",
