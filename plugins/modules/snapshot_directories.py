@@ -19,6 +19,7 @@ description:
   - Creates a missing directory if its parent exists. Gives a directory to O(user) if it is empty and belongs to root.
   - Leaves every other directory as it is, and warns if O(user) cannot write to it. It also leaves a directory alone if C(/etc/fstab) or
     an enabled mount unit has a file system for it that is not mounted, because snapshots would then fill the host's own disk.
+  - Fails if two paths lead to one directory, because the shorter retention would remove the snapshots of the other place.
 options:
   paths:
     description: The directories.
@@ -69,6 +70,7 @@ SPEC: dict[str, t.Any] = {
     "user": {"type": "str", "default": "ssod"},
     "fstab": {"type": "path", "default": "/etc/fstab"},
 }
+SERVER_DIRECTORY = "/var/lib/ssod/snapshots"
 PACKAGED_UNIT_DIRECTORIES = (pathlib.Path("/usr/local/lib/systemd/system"), pathlib.Path("/usr/lib/systemd/system"))
 
 
@@ -166,6 +168,10 @@ def is_read_only_for(process: str, path: str) -> bool:
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    by_directory = {SERVER_DIRECTORY: "the server's own place"}
+    for path in module.params["paths"]:
+        if (first := by_directory.setdefault(os.path.realpath(path), path)) != path:
+            module.fail_json(f"{path} is the same directory as {first}, so one would remove the snapshots of the other: take it out of sso_snapshot_places")
     process = module.run_command(["systemctl", "show", "--property", "MainPID", "--value", "ssod.service"])[1].strip() or "0"
     taken, needs_restart = [], False
     for path in module.params["paths"]:

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ssod.core.snapshot_series import newest_of_each_series, series_name
 from ssod.core.snapshots import (
     KeptSnapshot,
     LastRun,
@@ -23,7 +24,6 @@ from ssod.core.snapshots import (
     parse_snapshot_name,
     select_expired,
     select_for_room,
-    series_name,
 )
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
@@ -140,3 +140,13 @@ def test_last_snapshot_from_before_a_loss_stays(present: tuple[int, ...], stayin
 def test_daily_snapshots_make_room_last_while_expiry_is_paused() -> None:
     order = order_snapshots(counted(at(1), at(25), at(26), at(27)), at(27).taken_at)
     assert select_for_room(order, None, is_expiry_paused=True) == [at(25), at(26), at(1)]
+
+
+def test_recovery_replaces_a_series_only_if_that_has_ended() -> None:
+    def file(day: int, recovered_on: int | None = None) -> str:
+        recovered_at = None if recovered_on is None else START + timedelta(days=recovered_on)
+        return str(SnapshotName(START + timedelta(days=day), series_name("prod", "0123abcd", recovered_at), 7))
+
+    assert newest_of_each_series([file(1), file(3, 2), file(4, 2)]) == [file(4, 2)]
+    assert newest_of_each_series([file(1), file(3, 2), file(6, 5)]) == [file(6, 5)]
+    assert newest_of_each_series([file(3), file(4, 2)]) == [file(3), file(4, 2)]

@@ -60,12 +60,14 @@ def read_tables(url: str) -> dict[str, list[str]]:
     return tables
 
 
-def start_from(directory: Path, authority: Authority) -> Server:
+def start_from(directory: Path, authority: Authority, prepare: Callable[[Server], None] = lambda _server: None) -> Server:
     """A new master on the unpacked snapshot."""
     url, identity = f"sqlite:///{directory}/database.sqlite", private_file(directory / "identity", IDENTITY)
     done = ssoctl("database", "recover", directory / "secret.age", "--database", url, "--identity-file", identity)
     assert done.returncode == 0, done.stderr
-    server = Server(directory, authority, "new", url).start()
+    server = Server(directory, authority, "new", url)
+    prepare(server)
+    server.start()
     backup = base64.b64encode((directory / "secret.age").read_bytes()).decode()
     server.ok("POST", "/v1/secret/restore", {"backup": backup, "identity": str(IDENTITY)})
     server.enrol()
@@ -97,6 +99,24 @@ def test_snapshot_has_all_rows_and_a_new_server_reads_them(
         assert new.ok("GET", "/v1/applications/app/config/database?reveal=true")["properties"] == {"password": 'new "ü\U0001f600\n'}
     finally:
         new.stop()
+
+
+def test_recovery_beside_the_real_environment_removes_none_of_its_snapshots(
+    fleet: FleetFactory, tmp_path: Path, authority: Authority
+) -> None:
+    (shared := tmp_path / "shared").mkdir()
+    prepare = with_snapshots(place(shared, "keep_last = 1", "keep_daily = 0"))
+    real = fleet("m1", prepare=prepare)["m1"]
+    of_real, _ = create(real)
+    real.stop()
+    unpack(shared / of_real, tmp_path / "unpacked")
+    recovered = start_from(tmp_path / "unpacked", authority, prepare)
+    try:
+        first, _ = create(recovered)
+        wait_for(lambda: create(recovered)[0] != first, "a second snapshot has another name")
+    finally:
+        recovered.stop()
+    assert (".recovered." in first, (shared / first).exists(), (shared / of_real).exists()) == (True, False, True)
 
 
 @pytest.mark.slow

@@ -165,7 +165,7 @@ def test_row_that_no_server_has_signed_grants_nothing(env: Environment, disaster
 def test_second_run_changes_nothing_although_the_bucket_has_only_newer_snapshots(env: Environment, storage: Storage, disaster: Disaster) -> None:
     store(env, "new", "afterwards", "of the new hosts")
     newest = wait_until_saved(env, "new")[BUCKET]["snapshot"]
-    # If the environment is older than 15 minutes, the new master pauses expiry for a day, and removes no snapshot itself.
+    assert disaster.snapshot in storage.names(BUCKET), "the new master removes only its own snapshots"
     storage.rclone("delete", BUCKET, f"--exclude={newest}")
     assert disaster.snapshot not in storage.names(BUCKET)
     assert env.run_playbook("recover", *disaster.options()).changes == []

@@ -11,6 +11,7 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshot_source import SERVER_DIRECTORY, local_file
+from ansible_collections.holdfast.sso.plugins.plugin_utils._restore.series import newest_of_each_series
 
 Fields = t.Mapping[str, t.Any]
 _NAME = re.compile(r".+-(?P<id>[0-9a-f]{8})-[0-9]{8}T[0-9]{6}Z-[0-9]+\.snapshot")
@@ -71,8 +72,8 @@ def _offer(copies: t.Sequence[Copy]) -> str:
 def _doubts(chosen: t.Sequence[Copy], matching: t.Sequence[str], saved_places: t.Sequence[Fields]) -> t.Iterator[str]:
     """Why a person must name the snapshot."""
     name, taken_at = chosen[0].found["name"], chosen[0].found["taken_at"]
-    if len(newest := {_environment(each): each for each in matching}) > 1:
-        yield f"the servers have had several environments. Name the newest snapshot of the right one: -e sso_snapshot={' or '.join(newest.values())}"
+    if len(newest := newest_of_each_series(matching)) > 1:
+        yield f"the snapshots are of several environments, or of a test recovery too. Name the newest snapshot of the right one: -e sso_snapshot={' or '.join(newest)}"
     elif loss := next((each.found["loss"] for each in chosen if each.found["loss"]), None):
         yield f"the newest snapshot lacks values: {loss['sentence']}"
         yield f"to use the last one that has them, add -e sso_snapshot={loss['kept']}. To go on without them, add -e sso_snapshot={name}"

@@ -8,6 +8,8 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
+from ssod.core.snapshot_series import TIME_FORMAT
+
 # The master makes a snapshot at least this often, even without a change (seconds).
 MAX_SNAPSHOT_AGE = 86400.0
 # After a change, wait this long (seconds), because more changes usually follow.
@@ -21,7 +23,6 @@ CLOCK_TOLERANCE = timedelta(minutes=5)
 
 Counter = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 
-_TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 _NAME_PATTERN = re.compile(r"([A-Za-z0-9._-]{1,64}-[0-9a-f]{8})-([0-9]{8}T[0-9]{6}Z)-([1-9][0-9]{0,15})\.snapshot")
 # The name of a remote, and a path. A connection string has a comma or a colon in front. A URL has two slashes behind the
 # colon, and USER:PASSWORD@HOST an at sign.
@@ -32,12 +33,6 @@ def is_rclone_path(path: str) -> bool:
     return _RCLONE_PATTERN.fullmatch(path) is not None
 
 
-def series_name(environment: str, environment_id: str) -> str:
-    """How the names of an environment's snapshots begin."""
-    name = re.sub(r"[^A-Za-z0-9._]+", "-", environment)[:64].strip("-.")
-    return f"{name or 'environment'}-{environment_id[:8]}"
-
-
 class SnapshotName(NamedTuple):
     """The name of a file. It has the size, so that a listing shows which files are cut off. A wrong clock gives a wrong time."""
 
@@ -46,7 +41,7 @@ class SnapshotName(NamedTuple):
     size: int
 
     def __str__(self) -> str:
-        return f"{self.series}-{self.taken_at:{_TIME_FORMAT}}-{self.size}.snapshot"
+        return f"{self.series}-{self.taken_at:{TIME_FORMAT}}-{self.size}.snapshot"
 
     def belongs_to(self, environment_id: str) -> bool:
         return self.series.endswith(f"-{environment_id[:8]}")
@@ -58,7 +53,7 @@ def parse_snapshot_name(text: str) -> SnapshotName | None:
     if match is None:
         return None
     try:
-        name = SnapshotName(datetime.strptime(match[2], _TIME_FORMAT).replace(tzinfo=UTC), match[1], int(match[3]))
+        name = SnapshotName(datetime.strptime(match[2], TIME_FORMAT).replace(tzinfo=UTC), match[1], int(match[3]))
     except ValueError:
         return None
     return name if str(name) == text else None

@@ -1,4 +1,5 @@
-"""Stores the checkpoint of the last snapshot, and the marks of a restore or repair, as rows of the table `snapshot_place`.
+"""Stores the checkpoint of the last snapshot, the marks of a restore or repair, and the time of the last recovery, as rows of
+the table `snapshot_place`.
 
 Their `kind` is not that of a place, so every version of ssod skips them when it reads the places.
 """
@@ -6,6 +7,7 @@ Their `kind` is not that of a place, so every version of ssod skips them when it
 import secrets
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from datetime import UTC, datetime
 from typing import NamedTuple
 
 import msgspec
@@ -17,7 +19,7 @@ from ssod.db import schema as t
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 
 NOTE_KIND = "note"
-_CHECKPOINT = "checkpoint"
+_CHECKPOINT, _RECOVERED = "checkpoint", "recovered"
 _PLACE = t.snapshot_place.c
 
 
@@ -26,6 +28,7 @@ class Notes(NamedTuple):
 
     checkpoint: Checkpoint | None
     marks: dict[str, str]
+    recovered_at: datetime | None = None
 
 
 def read_notes(connection: Connection) -> Notes:
@@ -43,7 +46,14 @@ def parse_notes(rows: Iterable[tuple[str, str, str | None, str | None]]) -> Note
     checkpoint = Checkpoint(str(max(saved)), max(0, int(max(saved).taken_at.timestamp()))) if saved else None
     with suppress(KeyError, *MSGSPEC_DECODE_ERRORS):
         checkpoint = msgspec.json.decode(notes.pop(_CHECKPOINT), type=Checkpoint)
-    return Notes(checkpoint, notes)
+    recovered_at = None
+    with suppress(KeyError, ValueError):
+        recovered_at = datetime.fromisoformat(notes.pop(_RECOVERED))
+    return Notes(checkpoint, notes, recovered_at)
+
+
+def put_recovery(connection: Connection, at: datetime) -> None:
+    _put_note(connection, _RECOVERED, at.astimezone(UTC).isoformat())
 
 
 def put_checkpoint(connection: Connection, checkpoint: Checkpoint) -> None:

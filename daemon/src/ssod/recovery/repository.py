@@ -21,7 +21,7 @@ from ssod.db.refill import epoch_after_restore
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import APPLICATIONS, MAPPINGS, REVOCATIONS, ROLE_MEMBERS, SERVERS, SIGNED_TABLES
-from ssod.db.snapshot_notes import put_mark
+from ssod.db.snapshot_notes import put_mark, put_recovery
 from ssod.errors import RestoreRefused
 from ssod.recovery.old_versions import check_old_versions
 from ssod.recovery.renamed_history import rename_in_history
@@ -127,6 +127,7 @@ class RecoveryRepository(Repository):
             connection.execute(delete(t.next_key))  # the old servers have it, and no ledger records their removal
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
             put_mark(connection, "restored")
+            put_recovery(connection, now)  # the old environment may still run, so its snapshots must stay
             rename_in_history(connection, keyring, renamed)
             _rename_role_members(connection, renamed)
             _rename_application_principals(connection, renamed)

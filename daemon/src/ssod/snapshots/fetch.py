@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from itertools import chain
 from pathlib import Path
 
+from ssod.core.snapshot_series import newest_of_each_series
 from ssod.core.snapshots import is_in_future, parse_snapshot_name
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, InvalidValue, Rejected, SnapshotFailed
 from ssod.schemas.snapshots import FetchedSnapshot
@@ -76,7 +77,8 @@ def _list_in_order(source: Source) -> list[Listed]:
 
 
 def _newest(source: Source, listed: list[Listed]) -> Source:
-    newest = {each.name.series: each for each in listed}
+    by_name = {str(each.name): each for each in listed}
+    newest = [by_name[name] for name in newest_of_each_series(by_name)]
     if not newest:
         whose = f" of environment {source.environment_id}" if source.environment_id else ""
         raise InvalidValue(f"{source.path} has no snapshot{whose}", next_step="name the folder that has the files *.snapshot")
@@ -84,9 +86,9 @@ def _newest(source: Source, listed: list[Listed]) -> Source:
         raise InvalidValue(
             f"{source.path} has snapshots of several environments",
             next_step="name one of these, which are the newest of each",
-            conditions=[str(each.source) for each in newest.values()],
+            conditions=[str(each.source) for each in newest],
         )
-    last, now = listed[-1], datetime.now(UTC)
+    last, now = newest[0], datetime.now(UTC)
     if (last.about is None or not last.about.counter) and is_in_future(last.name, now):  # later ones may have earlier names
         past = [each for each in listed if not is_in_future(each.name, now)]
         raise InvalidValue(

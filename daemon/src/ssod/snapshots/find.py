@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ssod.core.durations import format_timestamp
-from ssod.core.snapshots import Order, SnapshotName, find_snapshots, is_rclone_path, parse_snapshot_name, series_name
+from ssod.core.snapshot_series import series_name
+from ssod.core.snapshots import Order, SnapshotName, find_snapshots, is_rclone_path, parse_snapshot_name
 from ssod.errors import InvalidValue, SnapshotFailed
 from ssod.schemas.snapshots import FoundSnapshot, FoundSnapshots, SnapshotLoss, UnreadableSource
 from ssod.snapshots.directory import Directory

@@ -17,7 +17,8 @@ from ssod import __version__
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.durations import format_timestamp
 from ssod.core.snapshot_loss import Checkpoint, choose_checkpoint, judge_census
-from ssod.core.snapshots import CLOCK_TOLERANCE, Order, SnapshotName, next_counter, series_name
+from ssod.core.snapshot_series import series_name
+from ssod.core.snapshots import CLOCK_TOLERANCE, Order, SnapshotName, next_counter
 from ssod.db import schema as t
 from ssod.db.clock import read_database_microseconds
 from ssod.db.copy import TABLES_IN_COPY_ORDER, read_in_batches
@@ -77,7 +78,9 @@ class _Spare(OwnDirectory):
 
 def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirectory, limit: SilenceLimit) -> Made | Unfit:
     keyring = Keyring.from_document(job.keyring)
-    series = series_name(job.environment, keyring.environment)
+    with database.read_only_connection() as connection:
+        _check_database(connection, keyring)
+        series = series_name(job.environment, keyring.environment, read_notes(connection).recovered_at)
     # Only the recipients can decrypt the file, but it must be tested. So add a recipient whose key ends with this process.
     test_identity = pyrage.x25519.Identity.generate()
     recipients = [*parse_recipients(key.recipients), test_identity.to_public()]

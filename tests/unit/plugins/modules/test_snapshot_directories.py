@@ -41,6 +41,13 @@ def test_a_missing_directory_is_predicted_then_made_once(parent: pathlib.Path) -
     assert "warnings" not in again
 
 
+def test_two_paths_to_one_directory_are_refused_before_any_change(parent: pathlib.Path) -> None:
+    (parent / "link").symlink_to("place")
+    outcome = run_module("snapshot_directories", paths=[str(parent / "place"), str(parent / "link")], user=USER, fstab=str(parent / "fstab"))
+    assert (outcome.failed, (parent / "place").exists()) == (True, False)
+    assert f"{parent}/link is the same directory as {parent}/place" in outcome.output
+
+
 def test_a_new_file_system_is_taken(parent: pathlib.Path) -> None:
     (parent / "place/lost+found").mkdir(parents=True)
     assert prepare(parent, "place").changed

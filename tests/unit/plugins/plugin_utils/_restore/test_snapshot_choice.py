@@ -77,6 +77,12 @@ def test_servers_with_two_environments_need_a_name() -> None:
     assert "several environments" in choose(plan=plan, m1=[found(OWN, 1), found(OWN, 2, "01234000")])["errors"][0]
 
 
+def test_snapshot_of_a_test_recovery_is_not_taken_for_the_newest() -> None:
+    of_test = found(REMOTE, 2, name="production.recovered.20260102T000000Z-3f9c01d2-20260109T000000Z-2.snapshot")
+    (error,) = choose(m1=[found(REMOTE, 1), of_test])["errors"]
+    assert error.endswith(f"-e sso_snapshot={name(1)} or {of_test['name']}")
+
+
 def test_every_host_searches_its_directories_and_one_the_remotes() -> None:
     places = ["/mnt/nfs", REMOTE]
     assert snapshot_sources(places, "", reads_remotes=True) == [OWN, *places]
