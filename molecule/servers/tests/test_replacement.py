@@ -54,8 +54,15 @@ def test_removal_of_a_host_that_may_come_back_is_refused(env: Environment) -> No
     assert refusal.changed == 0
 
 
-def test_removal_of_a_dead_host_says_that_it_was_not_wiped(env: Environment) -> None:
-    assert "NOT wiped" in env.run_playbook("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=no", "-e", "sso_server_is_gone=true").output
+def test_dead_host_is_removed_and_the_secret_is_rotated_while_another_server_is_off(env: Environment, unrestarted_servers: list[str]) -> None:
+    unrestarted_servers.remove("s1")
+    old = env.server("m1")["key_id"]
+    env.power("off", "s1")
+    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=yes", "-e", "sso_server_is_gone=true", check=False)
+    assert ("NOT wiped" in removal.output, "servers hold it, and not s1" in removal.text) == (True, True), removal.output
+    env.power("on", "s1")
+    env.wait_until_healthy(["m1", "s1"])
+    assert env.server("s1")["key_id"] == env.server("m1")["key_id"] != old
 
 
 def test_new_host_becomes_the_standby_under_the_old_name(env: Environment, report: Report) -> None:
@@ -68,6 +75,7 @@ def test_new_host_becomes_the_standby_under_the_old_name(env: Environment, repor
 def test_old_host_comes_back_and_is_refused(env: Environment, request_keyring: Callable[..., str]) -> None:
     env.power("on", "m2")
     wait_for(lambda: reports_removal(env, "m2"), "the old m2 reports that it was removed")
+    assert not env.server("m2")["can_decrypt"]
     assert {request_keyring(host, "m2", "/etc/ssod/tls") for host in ("m1", "s1")} == {"403 urn:holdfast:problem:certificate-revoked"}
     env.wait_until_healthy(["m1", "s1", "s2"])
 

@@ -18,7 +18,7 @@ Fields = t.Mapping[str, t.Any]
 class Rotation:
     """A rotation that has ended. Without `is_rotating`, it has at most completed an earlier one.
 
-    `left_behind` are the servers in sso_rotate_without. The fields after it are the results of the tasks in roles/master/tasks/rotate.yml.
+    `left_behind` are the servers that the rotation has left out. The fields after it are the results of the tasks in roles/master/tasks/rotate.yml.
     """
 
     environment: str

@@ -52,6 +52,13 @@ def environment_summary(
     }
 
 
+def left_out_of_rotation(infos: ServerInfos, named: t.Sequence[str], follows_removal: bool) -> list[str]:
+    """The servers that need not have the next secret before it becomes the current one."""
+    summary = environment_summary(infos)
+    silent = [name for name in summary["enrolled"] if name not in summary["answering"]] if follows_removal else []
+    return list(dict.fromkeys([*named, *silent]))
+
+
 def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any = "", is_gone: bool = False, leaving: ServerInfo | None = None) -> list[str]:
     """Every reason against removing this server. `leaving` is the plan by which it leaves its cluster."""
     if leaving and leaving["errors"]:

@@ -51,7 +51,7 @@
     - name: Make the next secret the current one, if every server has it
       holdfast.sso.master_secret:
         state: rotated
-        without: "{{ sso_rotate_without | holdfast.sso.as_list }}"
+        without: "{{ _sso_rotation_leaves_out }}"
         timeout: "{{ sso_distribution_timeout }}"
         caller: "{{ _sso_master_operator }}"
       become: true
@@ -75,7 +75,7 @@
       holdfast.sso.master_secret_distribution:
         servers: >-
           {{ ('_preflight.servers.environment_summary' | holdfast.sso._decide(
-               infos=_sso_infos)).answering | difference(sso_rotate_without | holdfast.sso.as_list) | sort }}
+               infos=_sso_infos)).answering | difference(_sso_rotation_leaves_out) | sort }}
         timeout: "{{ sso_distribution_timeout }}"
         caller: "{{ _sso_master_operator }}"
       become: true
@@ -100,6 +100,6 @@
     msg: >-
       {{ '_master.rotation_report.make_report' | holdfast.sso._decide(
            environment=sso_environment | string, master=_sso_current_master, check_mode=ansible_check_mode, is_rotating=_sso_is_rotating,
-           left_behind=sso_rotate_without | holdfast.sso.as_list, before=__sso_before_rotation, switch=__sso_rotated,
+           left_behind=_sso_rotation_leaves_out, before=__sso_before_rotation, switch=__sso_rotated,
            backup=__sso_backup | default({}), fetched_backup=__sso_fetched | default({}), selftest=__sso_selftest) }}
   run_once: true

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
     addition_errors,
     environment_summary,
+    left_out_of_rotation,
     removal_errors,
     server_states,
 )
@@ -57,6 +58,12 @@ def test_summary_lists_answering_and_enrolled_servers() -> None:
     assert summary["answering"] == ["m2", "s1"]
     assert summary["enrolled"] == list(ENROLLED)
     assert summary["environment"]["id"] == "e1"
+
+
+def test_only_the_rotation_after_a_removal_leaves_silent_servers_out() -> None:
+    infos = environment(s1=DOWN, removed=DOWN)
+    assert left_out_of_rotation(infos, ["m2"], follows_removal=True) == ["m2", "s1"]
+    assert left_out_of_rotation(infos, ["m2"], follows_removal=False) == ["m2"]
 
 
 def test_absent_host_with_another_version_counts_as_left_behind() -> None:
