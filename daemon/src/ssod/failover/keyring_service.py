@@ -13,6 +13,8 @@ class KeyringService(ServiceBase):
         super().__init__(context)
         self._followers = context.ha.followers
         self._mastership = mastership
+        # The ledger may change between two requests of a server. So remember which digest each one has got.
+        self._answered_digests: dict[str, str] = {}
 
     async def serve_keyring(self, call: Call, peer: str, etag: str | None, wait: float) -> tuple[int, str | None, bytes | None]:
         """Return the keyring for an enrolled server that asks this master: (epoch, etag, document).
@@ -22,7 +24,9 @@ class KeyringService(ServiceBase):
         """
         with self._followers.track_request(peer):
             await self._wait_if_activating()
-            return await self._long_poll_keyring(call, peer, etag, wait)
+            answer = await self._long_poll_keyring(call, peer, etag, wait)
+            self._answered_digests[peer] = self._node.ledger.digest
+            return answer
 
     async def _wait_if_activating(self) -> None:
         """If this server is becoming the master, wait until it acts as the master. The other servers already know from the database
@@ -39,7 +43,7 @@ class KeyringService(ServiceBase):
         self, call: Call, peer: str, etag: str | None, wait: float
     ) -> tuple[int, str | None, bytes | None]:
         node = self._node
-        deadline, ledger = node.clock.monotonic() + wait, node.ledger
+        deadline, digest = node.clock.monotonic() + wait, self._answered_digests.get(peer, node.ledger.digest)
         while True:
             node.require_master()
             if peer not in node.view.enrolled or (node.keyring is not None and not node.view.may_get_keyring(peer)):
@@ -55,7 +59,7 @@ class KeyringService(ServiceBase):
                     f"{node.state.server} is being stopped",
                     next_step="try again after it has restarted, or another server is promoted",
                 )
-            if left <= 0 or (node.ledger is not ledger and node.ledger.digest != ledger.digest):
+            if left <= 0 or node.ledger.digest != digest:
                 return node.state.epoch, current, None
             with self._followers.track_attached(peer):
                 await node.wait_for_change(left)

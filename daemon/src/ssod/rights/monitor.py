@@ -76,6 +76,7 @@ class RightsMonitor(ServiceBase):
         removed = {each.application for each in find_records(new, RemovedField)}
         self._feed.invalidate([Change(kind, name) for name in removed for kind in ("config", "mapping")])
         if new:
+            self._policy.apply_withdrawals(new)  # the read below may hang or fail, and nobody must keep a right in that way
             await self._ledger_sync.publish_withdrawals()
         if not (new or has_new_keys or is_decided):
             return
@@ -84,17 +85,12 @@ class RightsMonitor(ServiceBase):
         self._feed.invalidate(
             [Change("unit-credential", "", "/".join(each[1:3])) for each in parts if each[0] == "unit_credential"]
         )
-        try:
+        with suppress(DatabaseUnavailable):
             if not await self._policy.reload_from_copy():
                 names = {each[1] for each in parts if each[0] == "application"}
                 await self._policy.reload(None if has_new_keys or is_decided else names)
                 if is_decided:
                     self._feed.wake()
-        except Exception as error:
-            # Whoever writes to the database can make this read fail, and must not keep a right in that way.
-            self._policy.apply_withdrawals(new)
-            if not isinstance(error, DatabaseUnavailable):
-                raise
         if has_new_keys:
             await self._node_sync.sync()  # this checks the enrolments again
 
