@@ -87,7 +87,7 @@ def test_standby_without_a_valid_copy_lends_nothing(on_site: OnSite, cause: str)
             await site.lose_database()
             await site.catch_up(31 * DAY)
         elif cause == "removed":
-            await m2.copy.destroy()
+            m2.node.certificate.set_revoked(m2.node.utc_now())
         else:
             m2.copy.max_age = 0
         with pytest.raises(NoKeyring):

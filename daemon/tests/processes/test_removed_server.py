@@ -16,10 +16,11 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from databases import create_schema
 from pki import Authority
 from postgres import Postgres
-from servers import Fleet, Server
+from servers import IDENTITY, Fleet, Server
 from waiting import NOTIFIED, wait_for
 
 PROPAGATION_SECONDS = 1.0
+CONFIG = "/v1/applications/app/config/db"
 
 
 @pytest.fixture
@@ -84,6 +85,57 @@ def test_a_removed_server_is_refused_everywhere_within_a_second(fleet: Fleet) ->
     wait_for(lambda: not s2.status()["can_encrypt"], "s2 is detached", target=5)
     assert processes(others) == before
     assert all(server.status()["can_encrypt"] for server in others)
+
+
+def served_by(server: Server, ciphertext: str) -> list[int]:
+    """The status of a read of a value, of a decryption, and of a backup of the secret."""
+    requests = [
+        ("GET", f"{CONFIG}?reveal=true", None),
+        ("POST", "/v1/decrypt", {"application": "app", "context": "context", "ciphertext": ciphertext}),
+        ("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]}),
+    ]
+    return [server.call(*each)[0] for each in requests]
+
+
+@pytest.mark.parametrize("has_new_key", [False, True])
+def test_removed_standby_gives_no_value_also_after_a_restart(fleet: Fleet, has_new_key: bool) -> None:
+    """With `has_new_key`, its certificate is renewed afterwards, so that no revocation names its key."""
+    m1, m2 = fleet["m1"], fleet["m2"]
+    m1.ok("PUT", CONFIG, {"properties": {"password": "p"}})
+    ciphertext = m1.encrypt(b"text")
+    assert served_by(m2, ciphertext) == [200] * 3
+    m1.ok("DELETE", "/v1/servers/m2")
+    wait_for(lambda: m2.status()["removed"], "m2 knows of its removal")
+    assert served_by(m2, ciphertext) == [503] * 3
+    m2.stop()
+    if has_new_key:
+        fleet.authority.issue(m2.root, "m2")
+    m2.start_until_ready()
+    assert (served_by(m2, ciphertext), m2.status()["can_decrypt"]) == ([503] * 3, False)
+    assert "m2 was removed" in m2.refused("GET", f"{CONFIG}?reveal=true")["detail"]
+
+
+def test_server_without_the_database_learns_of_its_removal_from_the_others_and_keeps_it(fleet: Fleet, postgres: Postgres) -> None:
+    m1, m2 = fleet["m1"], fleet["m2"]
+    m1.ok("PUT", CONFIG, {"properties": {"password": "p"}})
+    ciphertext = m1.encrypt(b"text")
+    m2.wait_for_copy_of_a_value()
+    m2.stop()
+    (revocation,) = m1.ok("DELETE", "/v1/servers/m2")["revoked"]
+    with_database = m2.config.read_text()
+    m2.config.write_text(with_database.replace(f"host={postgres.directory}", f"host={m2.root}"))
+    m2.start()
+    wait_for(lambda: m2.status()["removed"], "m2 knows of its removal")
+    assert served_by(m2, ciphertext) == [503] * 3
+    fleet.stop()
+    assert m2.start().status()["removed"]
+
+    m2.stop()
+    m1.start_until_ready().ok("DELETE", f"/v1/revocations/{revocation['key']}")
+    m2.enrol(through=m1)
+    m2.config.write_text(with_database)
+    m2.start()
+    wait_for(lambda: served_by(m2, ciphertext) == [200] * 3, "m2 serves again after the removal was undone")
 
 
 def test_server_that_was_removed_while_off_is_refused_when_it_starts(fleet: Fleet) -> None:

@@ -73,7 +73,7 @@ def _doubts(chosen: t.Sequence[Copy], matching: t.Sequence[str], saved_places: t
     """Why a person must name the snapshot."""
     name, taken_at = chosen[0].found["name"], chosen[0].found["taken_at"]
     if len(newest := newest_of_each_series(matching)) > 1:
-        yield f"the snapshots are of several environments, or of a test recovery too. Name the newest snapshot of the right one: -e sso_snapshot={' or '.join(newest)}"
+        yield f"there are snapshots of several environments or recoveries. Name the newest of the right one: -e sso_snapshot={' or '.join(newest)}"
     elif loss := next((each.found["loss"] for each in chosen if each.found["loss"]), None):
         yield f"the newest snapshot lacks values: {loss['sentence']}"
         yield f"to use the last one that has them, add -e sso_snapshot={loss['kept']}. To go on without them, add -e sso_snapshot={name}"

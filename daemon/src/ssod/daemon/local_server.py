@@ -26,9 +26,9 @@ from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandateFile
-from ssod.node.newer_database_store import NewerDatabaseStore
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.peer_client import PeerClient
+from ssod.node.refusal_store import RefusalStore
 from ssod.node.renewal_watch import RenewalRepository, RenewalWatch
 from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
@@ -65,14 +65,14 @@ class LocalServer:
         ledger_store = LedgerStore(node, ledger, disk, log.warning, revocation_list.set_ledger_revocations)
         self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
         directory, has_file = Path(config.server.state_directory), database.dialect_name == "postgresql"
-        self.newer_database = NewerDatabaseStore(database, directory / "newer-database.json", disk, log.warning)
+        self.refusals = RefusalStore(node, database, directory, disk, log.warning)
         self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, has_file=has_file)
         policy.use_copy(self.copy)
         self.context = ServiceContext(
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
             database=database,
-            authorizer=Authorizer(policy, audit),
+            authorizer=Authorizer(policy, audit, node.require_not_removed),
             policy=policy,
             revocation_list=revocation_list,
             ssod_certificates=ssod_certificates,

@@ -76,7 +76,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
     yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
     yield repeat_every(DATABASE_CHECK_INTERVAL, ha.node_sync.check_database)
-    yield repeat_every(LEDGER_SYNC_INTERVAL, server.newer_database.save)
+    yield repeat_every(LEDGER_SYNC_INTERVAL, server.refusals.save)
     yield repeat_every(RIGHTS_CHECK_INTERVAL, rights.check_in_background)
     yield repeat_every(lambda: expiry.pause, expiry.expire_batch)
     yield repeat_every(CLOCK_CHECK_INTERVAL, server.services.future_times.move_back)

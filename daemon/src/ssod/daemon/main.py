@@ -101,7 +101,7 @@ class Daemon:
         self._context.node.memory.set_problem(find_memory_problem(), log.warning)
         self._dispatcher.subscribe_to_commits()
         ha.ledger_store.load()
-        self._server.newer_database.load(self._server.certificate.identity.key)
+        self._server.refusals.load()
         await ha.keyring_store.load()  # first, because the keyring says which database this server may use
         self._server.clock_monitor.load()
         await self._server.copy.open()
@@ -186,7 +186,7 @@ class Daemon:
         cleanup.push_async_callback(self._resources.checkpoint_audit_log)
         cleanup.push_async_callback(self._server.services.copy_follower.flush)
         cleanup.push_async_callback(ha.ledger_store.save)
-        cleanup.push_async_callback(self._server.newer_database.save)
+        cleanup.push_async_callback(self._server.refusals.save)
         cleanup.push_async_callback(ha.lease.release)
         if ha.keyring_store.cache is not None:
             cleanup.push_async_callback(ha.keyring_store.cache.record_age)

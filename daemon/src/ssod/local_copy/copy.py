@@ -83,7 +83,7 @@ class LocalCopy:
         self.current_at: Instant | None = None
         self.disk_problem: str | None = None
         self.damage: str | None = None
-        self.is_removed = False
+        self._is_destroyed = False
         self.is_kept = has_file and max_age > 0
         self._node = node
         self._thread = thread
@@ -93,6 +93,10 @@ class LocalCopy:
         self._must_replace_file = False
         self.lost_rows = LiveLostRows(self, self.backlog.request_check)
         node.rights.use_lost_rows(self.lost_rows)
+
+    @property
+    def is_removed(self) -> bool:
+        return self._node.health.server_removed_message is not None
 
     @property
     def is_usable(self) -> bool:
@@ -196,18 +200,15 @@ class LocalCopy:
             return True
         return False
 
-    async def destroy(self) -> None:
-        """Call this when this server was removed from the environment."""
-        was_removed, self.is_removed = self.is_removed, True
-        self.header, self.current_at, self.counts = None, None, CopyCounts()
-        if not was_removed or self.disk_problem is not None:
+    async def destroy_if_removed(self) -> None:
+        if not self.is_removed:
+            self._is_destroyed = False
+        elif not self._is_destroyed or self.header is not None:
+            self.header, self.current_at, self.counts = None, None, CopyCounts()
             with suppress(CopyFailed):
                 await self.run(self.file.destroy)
                 await self.run(shred_copies, self.file.path.parent)
-                self.disk_problem = None
-
-    def mark_attached(self) -> None:
-        self.is_removed = False
+                self.disk_problem, self._is_destroyed = None, True
 
     def _stamp_place(self) -> CiphertextPlace:
         return CiphertextPlace("", "local copy", self._node.state.server, "")

@@ -115,10 +115,7 @@ class CopyFollower(ServiceBase):
 
     async def _step(self) -> bool:
         node, copy = self._node, self._copy
-        if node.health.server_removed_message is not None:
-            await copy.destroy()
-        elif node.is_attached:
-            copy.mark_attached()
+        await copy.destroy_if_removed()
         await copy.check_file()
         can_read = node.view.environment is not None and not copy.is_database_lost and node.keyring is not None
         if not copy.is_kept or copy.is_removed or (copy.header is None and not can_read):

@@ -44,11 +44,7 @@ class KeyringLender(ServiceBase):
 
     def _require_own_keyring(self) -> Keyring:
         node = self._node
-        if (
-            not (self._copy.max_age and node.settings.may_become_master)
-            or self._copy.is_removed
-            or node.health.server_removed_message
-        ):
+        if not (self._copy.max_age and node.settings.may_become_master) or self._copy.is_removed:
             raise NoKeyring(f"{node.state.server} lends no keyring", next_step="ask a standby")
         if self._copy.is_database_lost and (problem := self._copy.problem()) is not None:
             raise NoKeyring(

@@ -48,8 +48,7 @@ class OfflineService(ServiceBase):
         """Call this after the first attempt to reach the database and the master, and then regularly."""
         node, copy = self._node, self._copy
         async with self._lock:
-            if node.health.server_removed_message is not None:
-                await copy.destroy()
+            await copy.destroy_if_removed()
             self._may_lack_withdrawals = copy.is_database_lost or (self._may_lack_withdrawals and not node.is_attached)
             if copy.is_database_lost:
                 await self._list_servers()
@@ -112,10 +111,14 @@ class OfflineService(ServiceBase):
         try:
             await self._ha.ledger_sync.pull(server)
         except PeerRefusedAsRevoked:
-            await self._copy.destroy()
+            await self._handle_refusal(server)
         except PeerFailed:
             pass  # it may be down too
         await self._ha.ledger_store.save()
+
+    async def _handle_refusal(self, server: ServerRecord) -> None:
+        self._node.record_refusal(server.name)
+        await self._copy.destroy_if_removed()
 
     async def _borrow_keyring(self) -> None:
         """Ask all at once, because the first one may be the lost master."""
@@ -134,7 +137,7 @@ class OfflineService(ServiceBase):
         try:
             ledger, keyring = await self._ha.peers.borrow_keyring(server, BORROW_TIMEOUT)
         except PeerRefusedAsRevoked:
-            await self._copy.destroy()
+            await self._handle_refusal(server)
             return
         except PeerFailed:
             return

@@ -12,7 +12,7 @@ from ssod.core.ha import hints
 from ssod.core.ha.grace import GraceFacts, grace_seconds_left
 from ssod.core.ha.state import Attachment, Instant, Mastership, ServerHaState, is_awaiting_next_master
 from ssod.db.signing.state import RightsState
-from ssod.errors import Unavailable
+from ssod.errors import NoKeyring, Unavailable
 from ssod.node.keyring_holder import KeyringHolder
 from ssod.node.settings import NodeSettings
 from ssod.node.status import CertificateStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
@@ -61,7 +61,8 @@ class Health:
 
     @property
     def can_decrypt(self) -> bool:
-        return self._node.keyring is not None and not self.is_audit_down and not self._lacks_access_policy
+        has_keyring = self._node.keyring is not None and self.removal_error() is None
+        return has_keyring and not self.is_audit_down and not self._lacks_access_policy
 
     @property
     def audit_problem(self) -> AuditProblem | None:
@@ -86,8 +87,23 @@ class Health:
 
     @property
     def server_removed_message(self) -> str | None:
-        """Set if this server or the database knows that this server's certificate is revoked."""
-        return self._node.certificate.removal_message or messages.revoked_by_database_message(self._node.state)
+        """Set if this server knows that its certificate is revoked, or if others have refused it for that reason."""
+        certificate, refusal = self._node.certificate, self._node.certificate.refusal
+        if message := certificate.removal_message or messages.revoked_by_database_message(self._node.state):
+            return message
+        if refusal is None or refusal.key != certificate.key:
+            return None
+        is_cancelled = self._node.view.ledger.count_cancelled_revocations(refusal.key) > refusal.cancellations
+        return None if is_cancelled else messages.refused_as_revoked_message(refusal.by)
+
+    def removal_error(self) -> Unavailable | None:
+        """A removed server learns of no withdrawn right. So it gives no value, and neither encrypts nor decrypts."""
+        name, view = self._node.state.server, self._node.view
+        # A removal cannot revoke a key that the server has got while it was cut off.
+        is_unlisted = name not in view.enrolled and bool(view.listed) and view.ledger.has_removal_of(name)
+        if self.server_removed_message is None and not (is_unlisted and self._node.keyring is not None):
+            return None
+        return NoKeyring(f"{name} was removed from the environment, and gives no values", next_step=hints.HINT_ADD_SERVER_AGAIN)
 
     @property
     def has_removed_master(self) -> bool:
@@ -151,6 +167,8 @@ class Health:
 
     def encrypt_refusal(self) -> Unavailable | None:
         node, keyring = self._node, self._node.keyring
+        if (removal := self.removal_error()) is not None:
+            return removal
         if keyring is None:
             return self.no_keyring_error()
         grace = self._grace_seconds_left()
@@ -244,6 +262,8 @@ class Health:
         )
         if keyring is not None and self._lacks_access_policy:
             main = messages.no_access_policy_summary(node.attachment, node.state)
+        if (removal := self.removal_error()) is not None:
+            main = f"{node.attachment}: {removal.detail}"
         if (problem := self.audit_problem) is not None:
             main = (
                 messages.audit_failure_summary(node.attachment, problem)

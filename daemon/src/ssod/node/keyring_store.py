@@ -176,9 +176,9 @@ class KeyringStore:
             self._warn("the keyring of this host belongs to another environment and is not used")
             self._node.keyring_holder.set_keyring(None)
 
-    async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
+    async def destroy_cache_if_removed(self) -> None:
         if self.cache is not None:
-            await self.cache.destroy_if_removed(is_revoked=is_revoked)
+            await self.cache.destroy_if_removed()
 
     async def read_sealed(self) -> Keyring | None:
         """The keyring from the sealed copy. None if there is no copy, or if it cannot be decrypted."""

@@ -133,11 +133,11 @@ class SealedCache:
                 age = use.age + self._node.clock.monotonic() - use.since
                 await self._write(keyring, cache_expiry.confirmation_with_min_age(use.confirmed, age))
 
-    async def destroy_if_removed(self, *, is_revoked: bool) -> None:
-        """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
-        database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
+    async def destroy_if_removed(self) -> None:
+        """Destroy the cache if this server's certificate is revoked. It is not enough that the database does not name this
+        server: it may be a restored one, and the cache may have the last copy of a secret.
         """
-        if is_revoked or self._node.health.server_removed_message:
+        if self._node.health.server_removed_message:
             await self.destroy()
 
     async def destroy(self) -> None:

@@ -17,6 +17,7 @@ from ssod.core.ha.events import (
     StateMachineEvent,
     WakeKeyringWaiters,
 )
+from ssod.core.ha.health_messages import revoked_by_database_message
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership, ServerHaState, explain_unconfirmed, is_attached_to_master, mastership_at
 from ssod.core.ha.transitions import step_state_machine
@@ -26,7 +27,7 @@ from ssod.node.clock_guard import ClockGuard
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
 from ssod.node.settings import NodeSettings
-from ssod.node.status import CertificateStatus, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
+from ssod.node.status import CertificateStatus, KeyRefusal, MasterLeaseStatus, MemoryStatus, SealedFileStatus, TakeoverStatus
 from ssod.node.view import DatabaseView
 
 
@@ -75,6 +76,7 @@ class Node:
         before = self.state.attachment
         self.state, effects = step_state_machine(self.state, event)
         if self.state.attachment is Attachment.ATTACHED and before is not Attachment.ATTACHED:
+            self.certificate.set_refusal(None)
             self.wake_waiters()  # requests to encrypt that wait for the master can continue now
         io_effect: ResumeMastership | AnnounceMastership | None = None
         for effect in effects:
@@ -91,6 +93,21 @@ class Node:
 
     def record_database_error(self, error: DatabaseUnavailable) -> None:
         self.apply_event(DatabaseLost(error.detail, self.clock.now(), error.next_step))
+        if revoked_by_database_message(self.state):
+            self.record_refusal("the SSO database")
+
+    def record_refusal(self, by: str) -> None:
+        """The server `by`, or the database, has refused this server's certificate as revoked. Only the master cannot have missed
+        that the revocation was cancelled.
+        """
+        key = self.certificate.key
+        cancellations = self.ledger.count_cancelled_revocations(key)
+        if not self.is_attached and (by == self.state.master or not cancellations):
+            self.certificate.set_refusal(KeyRefusal(by, key, cancellations))
+
+    def require_not_removed(self) -> None:
+        if (error := self.health.removal_error()) is not None:
+            raise error
 
     def step_down_if_unmandated(self) -> bool:
         """If this server acts as the master and its mandate is gone, step down at once. Returns whether it did."""
@@ -121,9 +138,7 @@ class Node:
     def keyring_for_encryption(self) -> Keyring:
         """Return the keyring if this server may encrypt now. Otherwise, raise an error that says why not."""
         self.step_down_if_unmandated()
-        keyring = self.keyring_holder.keyring
-        if keyring is None:
-            raise self.health.no_keyring_error()
+        keyring = self.keyring_for_decryption()
         is_usable = keyring.backed_up and not keyring.decrypt_only and self.view.lost_changes.encrypt_refusal(keyring) is None
         if is_usable and self.keyring_holder.expiry is None and is_attached_to_master(self.state, self.clock.monotonic()):
             return keyring
@@ -132,6 +147,7 @@ class Node:
         return keyring
 
     def keyring_for_decryption(self) -> Keyring:
+        self.require_not_removed()
         keyring = self.keyring_holder.keyring
         if keyring is None:
             raise self.health.no_keyring_error()

@@ -3,6 +3,8 @@
 from collections.abc import Callable, Iterable
 from datetime import datetime
 
+import msgspec
+
 from ssod.core.ha.health_messages import server_removed_message
 from ssod.core.ha.takeover import TakeoverState
 
@@ -40,11 +42,20 @@ class MemoryStatus:
         self.problem = problem
 
 
+class KeyRefusal(msgspec.Struct, frozen=True):
+    """`by` has refused this server's `key` as revoked, after `cancellations` of its revocations had been cancelled."""
+
+    by: str
+    key: str
+    cancellations: int
+
+
 class CertificateStatus:
     key = ""  # as a revocation names it
     expires_at: datetime | None = None
     expiring_ca: str | None = None  # set if `expires_at` is that of a CA above the certificate, which expires earlier
     removal_message: str | None = None  # set if the certificate is revoked: this server was removed from the environment
+    refusal: KeyRefusal | None = None  # how a server that cannot read the revocation learns of its removal
     renewal_problem: str | None = None  # set if a certificate of the user's own CA was not renewed
 
     def set_key(self, key: str) -> None:
@@ -55,6 +66,9 @@ class CertificateStatus:
 
     def set_revoked(self, since: datetime | None) -> None:
         self.removal_message = server_removed_message(since) if since is not None else None
+
+    def set_refusal(self, refusal: KeyRefusal | None) -> None:
+        self.refusal = refusal
 
     def set_renewal_problem(self, problem: str | None, warn: Callable[[str], None]) -> None:
         """Checks repeat every few seconds, so `warn` is called only for a new problem."""

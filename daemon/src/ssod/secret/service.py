@@ -113,6 +113,7 @@ class SecretService(ServiceBase):
             return await self._executor(self._environment.read)
 
     def _require_keyring(self) -> Keyring:
+        self._node.require_not_removed()
         if self._node.keyring is None:
             raise NoMasterSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
         return self._node.keyring

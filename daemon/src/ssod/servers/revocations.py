@@ -42,8 +42,8 @@ class RevocationService(ServiceBase):
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._node
-        if node.certificate.removal_message is not None:
-            node.keyring_for_decryption()  # no other server listens to this one, so it must sign
+        if node.certificate.removal_message is not None and node.keyring is None:
+            raise node.no_keyring_error()  # no other server listens to this one, so it must sign
         records = {cancel_revocation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         tags = sign_ledger_records(records, node.keyring, self._random)
         await self._executor(self._repository.cancel_revocation, revocations[0].name, key, tags)

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 from collections.abc import Awaitable, Callable
 
 import pytest
 from simulation import ADMIN, Host, World
+from sqlalchemy import event
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import RefreshIntervalChanged
+from ssod.core.ha.ledger import Ledger
+from ssod.core.rights import Withdrawal
 from ssod.daemon.pollers import MAX_FRUITLESS_POLLS, POLL_INTERVAL_DETACHED, KeyringPoller
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -34,6 +38,43 @@ def test_master_answers_a_long_poll_as_soon_as_it_has_a_newer_keyring(run: Run) 
         _, _, document = await asyncio.wait_for(poll, TIMEOUT)
         assert document is not None
         assert prepared.next_key_id in Keyring.from_document(document).keys
+
+    run(scenario)
+
+
+def test_master_answers_at_once_if_a_right_was_withdrawn_between_two_polls(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        assert m1.node.keyring is not None
+        m1.ha.ledger_store.merge(
+            Ledger(m1.node.environment_id, withdrawals={"role_member/sso_auditor/user:a": Withdrawal(1, True)})
+        )
+        await asyncio.wait_for(m1.keyrings.serve_keyring(ADMIN, "s1", m1.node.keyring.etag, 60), TIMEOUT)
+        (await open_poll(m1)).cancel()
+
+    run(scenario)
+
+
+def test_withdrawal_counts_while_the_link_to_the_database_is_frozen(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await m1.roles.replace_members(ADMIN, "sso_auditor", ["user:a"], dry_run=False)
+        await s1.policy.reload()
+        await m1.roles.replace_members(ADMIN, "sso_auditor", [], dry_run=False)
+        await m1.rights_monitor.apply_news()
+        assert s1.policy.stored_grants.members_by_role()["sso_auditor"] == {"user:a"}
+        thawed = threading.Event()
+        event.listen(s1.database.engine, "before_cursor_execute", lambda *_: thawed.wait())
+        master = s1.ha.fetcher.master_to_follow()
+        assert master is not None
+        try:
+            await asyncio.wait_for(s1.ha.fetcher.fetch(master, 0), TIMEOUT)
+            applying = asyncio.create_task(s1.rights_monitor.apply_news())
+            await asyncio.sleep(0)  # lets the task begin
+            assert not s1.policy.stored_grants.members_by_role()["sso_auditor"]
+        finally:
+            thawed.set()
+        await applying
 
     run(scenario)
 

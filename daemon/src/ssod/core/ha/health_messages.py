@@ -156,11 +156,14 @@ def server_removed_message(since: datetime) -> str:
     return f"REMOVED: this server's certificate has been revoked since {format_timestamp(since)}; {HINT_ADD_SERVER_AGAIN}"
 
 
+def refused_as_revoked_message(by: str) -> str:
+    return f"REMOVED: {by} refuses this server's certificate as revoked; {HINT_ADD_SERVER_AGAIN}"
+
+
 def revoked_by_database_message(state: ServerHaState) -> str | None:
     """The status of a server if the database refuses its certificate as revoked. Otherwise None."""
-    if state.database_error is None or OPENSSL_REVOKED_TEXT not in state.database_error:
-        return None
-    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {HINT_ADD_SERVER_AGAIN}"
+    is_revoked = state.database_error is not None and OPENSSL_REVOKED_TEXT in state.database_error
+    return refused_as_revoked_message("the SSO database") if is_revoked else None
 
 
 def no_access_policy_summary(attachment: Attachment, state: ServerHaState) -> str:

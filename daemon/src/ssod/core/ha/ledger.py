@@ -119,8 +119,12 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
     def backup_times(self) -> list[datetime]:
         return [each.backup.verified_at for each in self.secrets if each.backup is not None]
 
-    def has_cancelled_revocation(self, key: str) -> bool:
-        return any(each.kind == LEDGER_KIND_CANCEL_REVOCATION and each.subject == key for each in self.records)
+    def count_cancelled_revocations(self, key: str) -> int:
+        return sum(each.kind == LEDGER_KIND_CANCEL_REVOCATION and each.subject == key for each in self.records)
+
+    def has_removal_of(self, server: str) -> bool:
+        """Whether a server with this name was ever removed."""
+        return any(each.kind == LEDGER_KIND_REMOVE_SERVER and each.subject == server for each in self.records)
 
     def has_removed_server(self, server: str, enrolled_at: datetime | None) -> bool:
         return enrolled_at is not None and server_removal_record(server, enrolled_at) in self.records

@@ -61,7 +61,7 @@ class DatabaseCheck:
         The other server may have come back to this database, or somebody may have undone the removal.
         """
         known = self._database.newer
-        if known is not None and known.revoked_key and self._node.ledger.has_cancelled_revocation(known.revoked_key):
+        if known is not None and known.revoked_key and self._node.ledger.count_cancelled_revocations(known.revoked_key):
             return self._apply([PeerEpoch(0, known.server, known.address)])
         return known is not None and await self._check(())
 
@@ -85,6 +85,7 @@ class DatabaseCheck:
 
     def note_refusal(self, server: ServerRecord) -> None:
         """Note that `server` has refused this server as revoked, which may mean that this database is outdated."""
+        self._node.record_refusal(server.name)
         if self._node.view.environment is not None:
             self._apply([self._explain_refusal(server)])
 
@@ -131,6 +132,7 @@ class DatabaseCheck:
             async with asyncio.timeout(EPOCH_REPLY_TIMEOUT):
                 answer = await self._peers.read_epoch(server, EPOCH_REPLY_TIMEOUT)
         except PeerRefusedAsRevoked:
+            self._node.record_refusal(server.name)
             return self._explain_refusal(server)
         except (PeerFailed, TimeoutError):
             return None
@@ -142,6 +144,6 @@ class DatabaseCheck:
         Return None if this server knows of the revocation, or if the other one may only have missed its cancellation.
         """
         certificate = self._node.certificate
-        if certificate.removal_message is not None or self._node.ledger.has_cancelled_revocation(certificate.key):
+        if certificate.removal_message is not None or self._node.ledger.count_cancelled_revocations(certificate.key):
             return None
         return PeerEpoch(UNKNOWN_EPOCH, server.name, server.address, certificate.key)

@@ -14,9 +14,12 @@ from ssod.node.ha.ledger_sync import LedgerSync
 from ssod.node.ha.sync import DatabaseSync
 from ssod.node.keyring_store import KeyringStore, with_database_current_key
 from ssod.node.state import Node
+from ssod.system.tasks import spawn_background_task
 
 # How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
 KEYRING_FETCH_TIMEOUT = 5.0
+# A withdrawn right arrives only in the master's ledger. A frozen database may delay that by at most this time (seconds).
+DATABASE_WAIT_SECONDS = 0.25
 
 
 class KeyringFetcher:
@@ -92,12 +95,14 @@ class KeyringFetcher:
         except PeerFailed as error:
             problem = str(error)
             has_left, is_revoked = isinstance(error, PeerNotMaster), isinstance(error, PeerRefusedAsRevoked)
-            await self._keyring_store.destroy_cache_if_removed(is_revoked=is_revoked)
         if node.state.master != master.name:
             return False  # another server became the master during the wait, so ignore this answer
         if problem is not None:
             now = node.clock.now()
             node.apply_event(MasterLeftCleanly(problem, now) if has_left else MasterLost(problem, now, is_revoked))
+            if is_revoked:
+                node.record_refusal(master.name)
+            await self._keyring_store.destroy_cache_if_removed()
             await self._heartbeat.report()
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
@@ -133,9 +138,15 @@ class KeyringFetcher:
         Raises PeerFailed, because this server must not attach without knowing what the master knows.
         """
         if fetched.ledger_digest != self._node.ledger.digest:
-            await self._node_sync.sync()
+            await self._read_database(DATABASE_WAIT_SECONDS)
         if fetched.ledger_digest != self._node.ledger.digest and await self._ledger_sync.pull(master):
-            await self._node_sync.sync()
+            await self._read_database(DATABASE_WAIT_SECONDS if self._node.is_attached else None)
+
+    async def _read_database(self, timeout: float | None) -> None:
+        """After `timeout` seconds, the read goes on in the background."""
+        done, _unused = await asyncio.wait({spawn_background_task(self._node_sync.sync())}, timeout=timeout)
+        for read in done:
+            read.result()  # if the task failed with an unexpected exception, raise it here
 
     async def _offer_secrets_to_master(self, master: ServerRecord, keyring: Keyring) -> None:
         """If this server has a secret that the master lacks, make the master ask for it."""
