@@ -90,16 +90,22 @@ def is_enabled(link: pathlib.Path, units: pathlib.Path) -> bool:
 
 
 def read_enabled_mount_units(units: pathlib.Path) -> list[str]:
-    """A unit's name is its escaped mount point."""
     links = [link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount")]
-    names = [os.fsencode(link.stem).replace(b"-", b"/") for link in links if is_enabled(link, units)]
-    return [os.path.join("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name))) for name in names]
+    return [mount_point_of(link) for link in links if is_enabled(link, units)]
+
+
+def mount_point_of(unit: pathlib.Path) -> str:
+    """A unit's name is its escaped mount point."""
+    name = os.fsencode(unit.stem).replace(b"-", b"/")
+    return os.path.join("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name)))
 
 
 def find_unmounted(module: AnsibleModule, path: str) -> str | None:
     """The mount point above or at `path` on which a file system should be mounted, but is not."""
-    fstab = module.params["fstab"]
-    for point in map(os.path.normpath, read_mount_points(fstab) + read_enabled_mount_units(pathlib.Path(fstab).parent / "systemd/system")):
+    units = pathlib.Path(module.params["fstab"]).parent / "systemd/system"
+    masked = {mount_point_of(unit) for unit in units.glob("*.mount") if os.path.realpath(unit) == os.devnull}
+    listed = [point for point in map(os.path.normpath, read_mount_points(module.params["fstab"])) if point not in masked]
+    for point in map(os.path.normpath, listed + read_enabled_mount_units(units)):
         is_above = any(os.path.commonpath([each, point]) == point for each in (path, os.path.realpath(path)))
         # os.path.ismount does not see a bind mount.
         if is_above and module.run_command(["mountpoint", "--quiet", point])[0] != 0:

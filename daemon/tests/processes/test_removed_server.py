@@ -138,6 +138,15 @@ def test_server_without_the_database_learns_of_its_removal_from_the_others_and_k
     wait_for(lambda: served_by(m2, ciphertext) == [200] * 3, "m2 serves again after the removal was undone")
 
 
+def test_status_says_if_the_backup_is_on_a_removed_server(fleet: Fleet) -> None:
+    m1 = fleet["m1"]
+    backup = m1.ok("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]})["backup"]
+    m1.ok("POST", "/v1/secret/backup/verify", {"backup": backup, "identity": str(IDENTITY), "place": "m2:/backup.age"})
+    assert m1.ok("GET", "/v1/status")["environment"]["backup_place"] == "m2:/backup.age"
+    m1.ok("DELETE", "/v1/servers/m2")
+    assert "m2 was removed since" in m1.ok("GET", "/v1/status")["environment"]["backup_place"]
+
+
 def test_server_that_was_removed_while_off_is_refused_when_it_starts(fleet: Fleet) -> None:
     """The server was off when it was removed. When it comes back, it learns of its removal."""
     m1, m2, s2 = fleet["m1"], fleet["m2"], fleet["s2"]

@@ -289,6 +289,15 @@ def test_directory_is_refused_while_its_enabled_mount_unit_is_not_active(tmp_pat
     require_mounted(place, tmp_path)
 
 
+def test_line_of_fstab_does_not_count_if_its_unit_is_masked(tmp_path: Path) -> None:
+    (tmp_path / "fstab").write_text("nas:/ /holdfast/nas nfs\n")
+    (tmp_path / "systemd/system").mkdir(parents=True)
+    with pytest.raises(OSError, match="/holdfast/nas is not mounted"):
+        require_mounted(Path("/holdfast/nas/snapshots"), tmp_path)
+    (tmp_path / "systemd/system/holdfast-nas.mount").symlink_to("/dev/null")
+    require_mounted(Path("/holdfast/nas/snapshots"), tmp_path)
+
+
 def test_mount_unit_stays_enabled_when_its_file_has_moved(tmp_path: Path) -> None:
     (wanted := tmp_path / "systemd/system/remote-fs.target.wants").mkdir(parents=True)
     (unit := wanted.parent / "holdfast-nas.mount").touch()

@@ -26,7 +26,9 @@ PACKAGED_UNIT_DIRECTORIES = (Path("/usr/local/lib/systemd/system"), Path("/usr/l
 def require_mounted(path: Path, etc: Path = Path("/etc")) -> None:
     """Raises OSError if the file system for `path` is not mounted. Snapshots would then stay on the host's own disk."""
     mounted, real = _read_mount_points(Path("/proc/self/mounts")) | {Path("/")}, path.resolve()
-    points = mounted | _read_mount_points(etc / "fstab") | _read_enabled_mount_units(etc / "systemd/system")
+    units = etc / "systemd/system"
+    masked = {_mount_point_of(unit) for unit in units.glob("*.mount") if os.path.realpath(unit) == os.devnull}
+    points = mounted | (_read_mount_points(etc / "fstab") - masked) | _read_enabled_mount_units(units)
     points |= {each.resolve() for each in (path, *path.parents) if each in points}  # any other one may be a mount that hangs
     if (point := next(each for each in (real, *real.parents) if each in points)) not in mounted:
         raise OSError(errno.ENODEV, f"{point} is not mounted")
@@ -41,10 +43,14 @@ def _read_mount_points(table: Path) -> set[Path]:
 
 
 def _read_enabled_mount_units(units: Path) -> set[Path]:
-    """A unit's name is its escaped mount point."""
     links = (link for kind in ("wants", "requires", "upholds") for link in units.glob(f"*.{kind}/*.*mount"))
-    names = (os.fsencode(link.stem).replace(b"-", b"/") for link in links if _is_enabled(link, units))
-    return {Path("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), each))) for each in names}
+    return {_mount_point_of(link) for link in links if _is_enabled(link, units)}
+
+
+def _mount_point_of(unit: Path) -> Path:
+    """A unit's name is its escaped mount point."""
+    name = os.fsencode(unit.stem).replace(b"-", b"/")
+    return Path("/", os.fsdecode(re.sub(rb"\\x([0-9a-f]{2})", lambda match: bytes([int(match[1], 16)]), name)))
 
 
 def _is_enabled(link: Path, units: Path) -> bool:

@@ -187,10 +187,16 @@ class StatusReporter(ServiceBase):
             master_confirmed_seconds=self._seconds_since_master_confirmed(environment),
             current_key_id=environment.current_key_id.hex() if environment.current_key_id else None,
             backup_verified_at=format_timestamp(backup.verified_at) if backup and not is_backup_file_lost(file) else None,
-            backup_place=backup.place if backup else None,
+            backup_place=self._describe_backup_place(backup.place) if backup else None,
             backup_file=file,
             disabled_at=format_timestamp(self._policy.disabled_at),
         )
+
+    def _describe_backup_place(self, place: str) -> str:
+        """Holdfast begins a place with HOST:PATH."""
+        host = place.partition(":")[0]
+        is_gone = host not in self._node.view.enrolled and self._node.ledger.has_removal_of(host)
+        return f"{place}; {host} was removed since, so run backup_secret.yml" if is_gone else place
 
     def _rollback_status(self) -> Rollback | None:
         lost_changes, keyring = self._node.view.lost_changes, self._node.keyring

@@ -103,6 +103,13 @@ def test_status_lists_no_servers_if_the_database_is_unreachable(fake: FakeSsod, 
     assert ".example" not in out
 
 
+def test_status_tells_a_read_only_database_from_a_lost_one(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    document = status_document()
+    document["database"] |= {"reachable": False, "detail": "cannot execute UPDATE in a read-only transaction"}
+    fake.answers["GET /v1/status"] = document
+    assert "postgresql, READ-ONLY, cannot execute" in ssoctl("status").out
+
+
 def test_status_warns_if_the_secret_has_no_verified_backup(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     document = status_document()
     document["environment"] |= {"backup_verified_at": None, "backup_place": None}

@@ -28,7 +28,8 @@ def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     environment = status.environment
     database = status.database
     eligibility = "may become master" if server.may_become_master else "may not become master"
-    reachability = "reachable" if database.reachable else "NOT reachable"
+    problem = "READ-ONLY" if "read-only" in (database.detail or "") else "NOT reachable"
+    reachability = "reachable" if database.reachable else problem
     rows: list[tuple[str, str | None]] = [
         ("this server", f"{server.name}, ssod {server.version}, {server.mastership}, {eligibility}"),
         ("state", server.state + (f" since {server.since}" if server.since else "")),

@@ -20,6 +20,7 @@ from ssod.system.backoff import Backoff
 # add a new attempt after DB_PORT_PROBE_INTERVAL, and give up after DB_PORT_PROBE_ATTEMPTS of them (seconds).
 DB_PORT_PROBE_INTERVAL = 0.4
 DB_PORT_PROBE_ATTEMPTS = 3
+SILENT_PORT_MESSAGE = f"no answer within {DB_PORT_PROBE_ATTEMPTS * DB_PORT_PROBE_INTERVAL:.1f} s"
 # The pauses between further probes, while the first one has no answer.
 PROBE_BACKOFF = Backoff(1.0, 8.0)
 
@@ -56,7 +57,7 @@ def _connect(address: str, port: str | int) -> socket.socket:
                 raise OSError(error, os.strerror(error))
             probe.shutdown(socket.SHUT_WR)
             return probe.dup()
-    raise TimeoutError(f"no answer within {DB_PORT_PROBE_ATTEMPTS * DB_PORT_PROBE_INTERVAL:.1f} s")
+    raise TimeoutError(SILENT_PORT_MESSAGE)
 
 
 def is_login_overtaken(attempt: Parameters, first_probe: socket.socket, has_login_ended: threading.Event) -> bool:
