@@ -10,7 +10,7 @@ from timeline import Timeline
 
 from ssod.core.ha import hints
 from ssod.core.ha.takeover import PromotionPolicy
-from ssod.errors import MasterLost, Unavailable
+from ssod.errors import MasterLost, NoKeyring, Unavailable
 
 pytestmark = pytest.mark.medium
 
@@ -111,7 +111,7 @@ def test_removed_server_refuses(run: Run) -> None:
         timeline, (m2, s1) = await lose_master(world, "m2", "s1")
         await timeline.remove("s1", by=m2)
         await s1.ha.node_sync.sync()
-        with pytest.raises(MasterLost):
+        with pytest.raises(NoKeyring, match="s1 was removed"):
             encrypt(s1)
 
     run(scenario)

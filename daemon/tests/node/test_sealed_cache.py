@@ -189,8 +189,6 @@ def remove_s1(master: Host) -> None:
 
 
 def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
-    """A running server keeps the keyring in its memory, unless that keyring came only from the cache."""
-
     async def scenario(world: World) -> None:
         m1, s1, sealed = await start_with_ciphertext(world)
         assert is_sealed_cache_file(world.root / "s1.sealed")
@@ -199,10 +197,11 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
         remove_s1(m1)
         await s1.ha.node_sync.sync()
         assert not (world.root / "s1.sealed").exists()
-        assert decrypts(s1, sealed)
         await restarted.ha.node_sync.sync()
-        with pytest.raises(NoKeyring, match="this server was removed from the environment, and its sealed cache is destroyed"):
-            decrypts(restarted, sealed)
+        for server in (s1, restarted):
+            with pytest.raises(NoKeyring, match="s1 was removed"):
+                decrypts(server, sealed)
+        assert restarted.node.keyring is None
         assert restarted.node.seal.key_id is None
 
     run(scenario)
