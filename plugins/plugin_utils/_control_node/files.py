@@ -7,6 +7,7 @@
 """The environment's files on the control node. Files that ansible-vault has encrypted are read and written like all others."""
 
 import contextlib
+import glob
 import os
 import subprocess
 import tempfile
@@ -17,6 +18,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 
 SHARED_MEMORY_DIR = "/dev/shm"  # noqa: S108  only as the parent of a private temporary directory
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
+# The secret files of an environment, relative to the directory of its CA.
+SECRET_FILES = ("*.key", "../backup/passphrase*", "../programs/*/client.key", "../rclone.conf")
 
 
 class ControlNodeFileError(Exception):
@@ -69,15 +72,22 @@ class ControlNodeFiles:
             raise ControlNodeFileError(f"{path}: {error}") from None
 
     def write_secret(self, path: str, content: bytes, like: str) -> None:
-        """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`."""
+        """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`.
+
+        `like` is the key of the CA, even if that is missing. Without a vault password, no secret file of its folder may be encrypted.
+        """
         _write_atomically(path, self._encrypt_if_possible(path, content, like), 0o600)
 
     def require_encryptable(self, path: str, like: str) -> None:
-        """Refuse, as `write_secret` would, if no vault password can be chosen. Writes nothing."""
+        """Refuse, as `write_secret` would, if the vault password is missing or cannot be chosen. Writes nothing."""
         self._encrypt_if_possible(path, b"", like)
 
     def _encrypt_if_possible(self, path: str, content: bytes, like: str) -> bytes:
         if not self.has_password:
+            if encrypted := _find_encrypted_neighbour(path, like):
+                raise ControlNodeFileError(
+                    f"refused: {path} would be plain text, although {encrypted} is encrypted with ansible-vault. Add --vault-password-file FILE"
+                )
             return content
         other = _read_file(like) if os.path.exists(like) else b""
         try:
@@ -118,6 +128,16 @@ class ControlNodeFiles:
             with open(os.open(copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
                 stream.write(content)
             yield copy
+
+
+def _find_encrypted_neighbour(path: str, like: str) -> str | None:
+    beside_ca = (os.path.normpath(os.path.join(glob.escape(os.path.dirname(like)), each)) for each in SECRET_FILES)
+    for pattern in (glob.escape(like), f"{glob.escape(path)}*", *beside_ca):
+        for each in sorted(glob.glob(pattern)):
+            with contextlib.suppress(ControlNodeFileError):  # a directory, or a file of somebody else
+                if _read_file(each).startswith(VAULT_HEADER):
+                    return each
+    return None
 
 
 def _read_file(path: str) -> bytes:

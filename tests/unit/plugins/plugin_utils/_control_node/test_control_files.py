@@ -119,3 +119,15 @@ def test_failed_write_keeps_the_old_file(path: str, monkeypatch: t.Any) -> None:
         files().write_public(path, b"new")
     assert content(path) == b"old"
     assert os.listdir(os.path.dirname(path)) == ["ca.key"]
+
+
+@pytest.mark.parametrize("encrypted", ["pki/ca.key", "pki/ca-new.key", "backup/passphrase.until-2027-01-04T133859Z", "programs/a/client.key", "rclone.conf"])
+def test_no_secret_is_written_in_plain_text_beside_an_encrypted_file(path: str, tmp_path: pathlib.Path, encrypted: str) -> None:
+    files("default").write_secret(str(tmp_path / encrypted), SECRET, like=path)
+    new = tmp_path / "backup/passphrase"
+    refusal = f"would be plain text, although {tmp_path / encrypted} is encrypted .* --vault-password-file"
+    with pytest.raises(ControlNodeFileError, match=refusal):
+        files().require_encryptable(str(new), like=path)
+    with pytest.raises(ControlNodeFileError, match=refusal):
+        files().write_secret(str(new), SECRET, like=path)
+    assert not new.exists()
