@@ -12,23 +12,23 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action.passphrase import generate_passphrase
 from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
-from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, single_line
+from ansible_collections.holdfast.sso.plugins.module_utils._text import decode_file, single_line
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import parse_history
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import name_for_old_passphrase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import passes_check
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import find_flaw, passes_check
 
 MIN_LENGTH = 12  # ssod makes no backup with a shorter one
 
 
 def read_own_passphrase(files: ControlNodeFiles, path: str) -> str:
-    try:
-        passphrase = single_line(decode_file(files.read(path)))
-    except NotText as error:
-        raise ControlNodeFileError(f"{path} has no usable passphrase: {error}") from None
+    content = files.read(path)
+    if flaw := find_flaw(content):
+        raise ControlNodeFileError(f"{path} {flaw}. Correct the file, and run this again")
+    passphrase = single_line(decode_file(content))
     hide_in_output([passphrase])
     if len(passphrase) < MIN_LENGTH:
         raise ControlNodeFileError(f"the passphrase in {path} is too short: use at least {MIN_LENGTH} characters")

@@ -13,13 +13,13 @@ import glob
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, environment_id, ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.inspection import inspect_control_node
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS, Verdict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import PROTECTION_SPEC, read_backup_settings
@@ -79,10 +79,12 @@ class ActionModule(ControlNodeAction):
         found = {name: ownership.parse_host_contents(each["stdout"]) for name, each in results.items() if each.get("rc") == 0}
         found.pop(options["removed_host"], None)  # it may be in other hands
         compared = comparison.compare_with_hosts(playbook, options, files, {} if options["is_compared"] else found)
+        shared = self._find_other_environments(options, found)
+        shared_notes = [f"SHARED FOLDER: {shared[0]} ({environment_id.GUIDE})"] if shared else []
         if playbook == "status":
-            return {"notes": [*compared.verdict.notes, *compared.verdict.warnings]}
+            return {"notes": [*shared_notes, *compared.verdict.notes]}
         verdict = self._check_ownership(options, files, results, compared) if options["uses_ca"] else ownership.HostOwnershipVerdict([])
-        if refused := _find_refusal(options, files, verdict.refusals, compared.verdict.refusals):
+        if refused := _find_refusal(options, files, verdict.refusals, [] if playbook in INCIDENT_PLAYBOOKS else shared, compared.verdict):
             return refused
         locked = {} if self._task.check_mode else lock_environment(options["control_dir"], options["pki_dir"])
         if locked.get("failed"):
@@ -90,7 +92,7 @@ class ActionModule(ControlNodeAction):
         if options["make_ca"]:
             made = self._make_ca(options, files)
             return {**(made or {"known": list(verdict.known)}), **locked, "changed": bool(made)}
-        warnings = [*locked.get("warnings", ()), *compared.verdict.notes, *compared.verdict.warnings, *read_backup_settings(options).warnings]
+        warnings = [*locked.get("warnings", ()), *shared_notes, *compared.verdict.notes, *read_backup_settings(options).warnings]
         return {"known": list(verdict.known), "playbook": playbook, **locked, **self._begin_run(options, compared, found), "warnings": warnings}
 
     def _begin_run(self, options: dict[str, t.Any], compared: comparison.Comparison, found: comparison.HostFiles) -> dict[str, t.Any]:
@@ -105,6 +107,11 @@ class ActionModule(ControlNodeAction):
             "history": compared.history,
             "history_holders": comparison.list_history_holders(compared.history, found),
         }
+
+    def _find_other_environments(self, options: dict[str, t.Any], found: comparison.HostFiles) -> list[str]:
+        # The host of Prometheus may be a server of another environment.
+        on_servers = {name: found[name] for name in self._task_vars["groups"].get("sso_servers", ()) if name in found}
+        return environment_id.shared_folder_errors(options["backup_dir"], comparison.list_environment_ids(on_servers)) if options["backup_dir"] else []
 
     def _collect_host_results(self, options: dict[str, t.Any]) -> dict[str, t.Any]:
         results = {name: self._task_vars["hostvars"][name].get("__sso_found") for name in options["hosts"]}
@@ -131,12 +138,16 @@ class ActionModule(ControlNodeAction):
         return ownership.check_host_ownership(node, hosts)
 
 
-def _find_refusal(options: dict[str, t.Any], files: ControlNodeFiles, not_ours: t.Sequence[str], too_old: t.Sequence[str]) -> dict[str, t.Any] | None:
+def _find_refusal(
+    options: dict[str, t.Any], files: ControlNodeFiles, not_ours: t.Sequence[str], shared: t.Sequence[str], folder: Verdict
+) -> dict[str, t.Any] | None:
     """The first line of `not_ours` is a heading."""
     if not_ours:
         return refusal([*not_ours[1:], *_unmounted_hints(options["pki_dir"])], not_ours[0])
-    if too_old:
-        return refusal(too_old, f"this folder or inventory is older than the environment: {NOTHING_CHANGED}")
+    if shared:
+        return refusal(shared, f"{environment_id.HEADING}: {NOTHING_CHANGED}")
+    if folder.refusals:
+        return refusal(folder.refusals, f"{folder.heading}: {NOTHING_CHANGED}")
     errors = lasting_errors(_files_to_write(options), files.has_password)
     return refusal(errors) if errors else None
 

@@ -10,6 +10,7 @@ import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action.tls_files import make_script
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.environment_id import HEADING, shared_folder_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS, judge_folder
@@ -46,6 +47,7 @@ SPEC: dict[str, t.Any] = {
     "backup_dir": {"type": "path", "required": True},
     "passphrase_file": {"type": "path", "required": True},
     **PROTECTION_SPEC,
+    "has_new_passphrase": {"type": "bool", "default": False},
     "backup_on_host": {"type": "str", "default": ""},
     "control_node": {"type": "dict", "default": {}},
     "caller": {"type": "str"},
@@ -87,6 +89,10 @@ class ActionModule(ShellAction):
         backup = read_backup_settings(options)
         if errors := master_errors(run, state, backup):
             return refusal(errors)
+        # The first play cannot know the id if the servers are new and the database is external. A team's own playbook has no such play.
+        is_incident = options["control_node"].get("playbook") in INCIDENT_PLAYBOOKS
+        if not is_incident and (errors := shared_folder_errors(options["backup_dir"], [state["environment"]["id"]])):
+            return refusal(errors, f"{HEADING}, so {REFUSED_STEPS[run.purpose]}")
         recorded = (state["secret"] or {}).get("backup")
         kept = find_backup(options["backup_dir"], recorded["key_id"], recorded["sha256"], backup.recipients) if recorded else None
         plan = plan_master(run, state, backup, kept)
@@ -100,26 +106,28 @@ class ActionModule(ShellAction):
         if (plan.needs_secret or makes_backup) and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
             return refusal(errors)
         # The first play of a playbook has warned already, before this run could make a passphrase.
-        warnings = [*state.get("warnings", ()), *result.pop("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
+        warnings = [*state.get("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
         # The facts have the host's Python, if Ansible has just found it.
         return {"changed": False, "ansible_facts": state.get("ansible_facts", {}), "warnings": warnings, **result}
 
     def _compare_with_history(self, options: t.Mapping[str, t.Any], plan: MasterPlan, environment_id: str) -> dict[str, t.Any]:
         """The results that depend on the history of the backups, or a refusal.
 
-        The first play of a playbook has compared the folder too. But it may not have asked the master, and has saved the time for testing
-        the passphrase.
+        The first play of a playbook has compared the folder too. But it may not have asked the master, and a team's own playbook has no
+        such play.
         """
         first_play, purpose = options["control_node"], options["purpose"]
         on_master = parse_host_contents(self.run_script(make_script(backup_history.host_paths(options["backup_on_host"]))))
         own = backup_history.read_folder_sources(options["backup_dir"])
         seen = backup_history.parse_history(first_play.get("history", "").encode())
         history = backup_history.merge_history([*backup_history.parse_host_sources(on_master), *filter(None, [seen]), *own], environment_id)
-        folder = read_folder_backup(ControlNodeFiles(AnsibleVault(self._loader)), options, own, history, must_test=purpose != "site" or plan.needs_backup)
+        may_back_up = purpose != "site" or plan.needs_backup
+        must_test = may_back_up or not first_play.get("history")
+        folder = read_folder_backup(ControlNodeFiles(AnsibleVault(self._loader)), options, own, must_test=must_test, is_new=options["has_new_passphrase"])
         is_incident = first_play.get("playbook") in INCIDENT_PLAYBOOKS and purpose != "rotate"
         verdict = judge_folder(first_play["playbook"] if is_incident else PLAYBOOKS[purpose], backup=folder, history=history)
         if verdict.refusals:
-            return refusal(verdict.refusals, f"this folder or inventory is older than the environment, so {REFUSED_STEPS[purpose]}")
+            return refusal(verdict.refusals, f"{verdict.heading}, so {REFUSED_STEPS[purpose]}")
         if purpose == "passphrase" and history and history[-1].recipients:
             return refusal(["the backups have recipients or shares, and this inventory names none: update it (docs/operations/backups.md)"])
         if verdict.notes:
@@ -129,10 +137,9 @@ class ActionModule(ShellAction):
         holders = set(first_play.get("history_holders", ())) if first_play.get("history") == text else set()
         if on_master.get(backup_history.PATH_ON_SERVERS) == text.strip().encode():
             holders.update([plan.master] if first_play else plan.history_keepers)
-        is_new_period = bool(history) and folder.must_test and not folder.matches(history[-1])
+        is_new_period = bool(history) and may_back_up and not folder.matches(history[-1])
         return {
             **NO_HISTORY,
-            "warnings": verdict.warnings if self._task.check_mode else [],  # in a real run, the module master_secret_backup warns
             "history": text,
             "history_takers": [name for name in plan.history_keepers if name not in holders],
             "is_new_period": is_new_period,

@@ -90,6 +90,11 @@ options:
     elements: str
     default: []
     version_added: 0.5.0
+  has_new_passphrase:
+    description: Whether this run of C(change_passphrase.yml) has written the passphrase. Otherwise, the passphrase must open the newest backup.
+    type: bool
+    default: false
+    version_added: 0.6.0
   backup_on_host:
     description: The path of the backup on the master.
     type: str

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import secrets
 import shutil
 from pathlib import Path
 
@@ -129,9 +128,7 @@ def test_retired_recipient_returns_only_on_request(env: Environment, passphrase:
 def test_rotation_gives_no_new_secret_to_a_retired_passphrase(env: Environment, passphrase: Path) -> None:
     """The master makes a snapshot as soon as it has the next secret."""
     old = passphrase.rename(passphrase.with_name("passphrase.until-2000-01-02T000000Z"))
-    passphrase.write_text(f"changed by hand {secrets.token_hex(8)}", encoding="utf-8")
-    passphrase.chmod(0o600)
-    with env.start_playbook("rotate_secret") as playbook:
+    with env.start_playbook("rotate_secret", "-e", "sso_backup_new_passphrase=true") as playbook:
         playbook.wait_for_output("Back up the keyring with the next secret")
     assert not opens_new_snapshot(env, old)
     env.run_playbook("rotate_secret")

@@ -7,7 +7,6 @@
 """Reads the control node's folder and what a run has found on the hosts, and lets old_folder.py compare them."""
 
 import dataclasses
-import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
@@ -58,16 +57,20 @@ def _read_backups(options: t.Mapping[str, t.Any], files: ControlNodeFiles, found
     if not options["backup_dir"]:
         return None, [], ""
     own = backup_history.read_folder_sources(options["backup_dir"])
+    if options["makes_backup"] and found and not own and not any(found.values()):  # a new environment
+        return read_folder_backup(files, options, own), [], ""
     on_hosts = [source for contents in found.values() for source in backup_history.parse_host_sources(contents)]
-    # A backup on a host may be left from an environment that was removed, but the history in /etc/ssod goes with its environment.
-    recorded = [each for contents in found.values() if (each := backup_history.parse_history(contents.get(backup_history.PATH_ON_SERVERS, b"")))]
-    environment_id = next((each.environment_id for each in [*recorded, *reversed(own)]), "")
+    environment_id = next(iter([*list_environment_ids(found), *(each.environment_id for each in reversed(own))]), "")
     if not any(each.environment_id == environment_id for each in on_hosts):
         return None, [], ""
     history = backup_history.merge_history([*on_hosts, *own], environment_id)
-    # A passphrase in the folder has come together with the backups. One in another place may be older than they are.
-    is_elsewhere = os.path.dirname(options["passphrase_file"] or "") != options["backup_dir"]
-    return read_folder_backup(files, options, own, history, must_test=is_elsewhere), history, backup_history.format_history(environment_id, history)
+    return read_folder_backup(files, options, own), history, backup_history.format_history(environment_id, history)
+
+
+def list_environment_ids(found: HostFiles) -> list[str]:
+    """A backup on a host may be left from an environment that was removed, but the history in /etc/ssod goes with its environment."""
+    histories = (backup_history.parse_history(contents.get(backup_history.PATH_ON_SERVERS, b"")) for contents in found.values())
+    return list(dict.fromkeys(each.environment_id for each in histories if each))
 
 
 def list_history_holders(history: str, found: HostFiles) -> list[str]:

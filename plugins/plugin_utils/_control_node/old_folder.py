@@ -7,7 +7,7 @@
 """Decides whether the control node's folder is older than the environment, and what a playbook does then. It reads nothing.
 
 A folder is *behind* if the hosts have a change that it lacks. It has *forked* if it also has a change that they lack. A folder that is only
-ahead of the hosts is no problem, because the run brings them forward.
+ahead of the hosts is no problem, because the run brings them forward. The passphrase is the exception: only change_passphrase.yml changes it.
 """
 
 import dataclasses
@@ -17,7 +17,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import Period
 
 Part = t.Literal["backup", "ca", "crl"]
-Relation = t.Literal["behind", "forked", "retired"]
+Relation = t.Literal["behind", "forked", "retired", "unknown", "interrupted", "flawed"]
 
 # These playbooks must work from any folder. They skip the steps that would go back.
 INCIDENT_PLAYBOOKS = frozenset({"rebuild_cluster", "recover", "remove_server", "restore_database"})
@@ -28,7 +28,15 @@ NEXT_STEPS: dict[Relation, str] = {
     "behind": f"next: get the newer folder and inventory, with `git pull` or from the colleague who made the change ({GUIDE})",
     "forked": f"next: move this folder aside, because it or the inventory has a change of its own. Then get the newer folder ({GUIDE})",
     "retired": "next: update the inventory and the passphrase file. To use a retired key again on purpose, name it in sso_backup_reuse_retired",
+    "unknown": (
+        "next: put the environment's passphrase into the file, exactly. Only change_passphrase.yml changes it. If nobody has it, see"
+        " docs/operations/control-node.md#if-files-are-lost"
+    ),
+    "interrupted": "next: run change_passphrase.yml again",
+    "flawed": "next: correct the file. Or delete it, and the playbook makes a random passphrase",
 }
+WRONG_PASSPHRASE: frozenset[Relation] = frozenset({"unknown", "interrupted", "flawed"})
+OLD_FOLDER = "this folder or inventory is older than the environment"
 IN_AN_INCIDENT: dict[Part, str] = {
     "backup": "This run makes no backup, no key for snapshots and no new master secret. Get the newer files, and run site.yml",
     "ca": "This run leaves the certificates of the hosts, and the list of revoked ones, as they are. Get the newer folder, and run it again",
@@ -74,12 +82,17 @@ class FolderBackup:
 
     Without `recipients`, it is the passphrase. `opens` tests that against the check of a period, and is None if the file cannot be read.
     A test takes a second or more. So without `must_test`, the passphrase counts as right if the folder has a backup of the newest period.
+    `flaw` says what a person would overlook in the file, such as a blank. `kept_opens` tests the passphrases that change_passphrase.yml has kept.
+    With `is_new`, this run of change_passphrase.yml has written the file.
     """
 
     backups: frozenset[str]
     recipients: frozenset[str] = frozenset()
     opens: t.Callable[[str], bool] | None = None
     must_test: bool = False
+    flaw: str = ""
+    kept_opens: t.Callable[[str], bool] = lambda _check: False
+    is_new: bool = False
     reused: frozenset[str] = frozenset()
     holders: frozenset[str] = frozenset()  # the keys of those who would get shares
     escrows: t.Mapping[str, frozenset[str]] = dataclasses.field(default_factory=dict)  # the holders of each earlier set of shares, by its recipient
@@ -104,15 +117,19 @@ class Difference:
     relation: Relation
     sentence: str
 
+    @property
+    def label(self) -> str:
+        return "WRONG PASSPHRASE" if self.relation in WRONG_PASSPHRASE else "OLD FOLDER"
+
 
 @dataclasses.dataclass(frozen=True)
 class Verdict:
-    """A playbook stops for `refusals`. It prints `notes`, and takes no step that goes back in the `old_parts`. `warnings` change nothing."""
+    """A playbook stops for `refusals`. It prints `notes`, and takes no step that goes back in the `old_parts`."""
 
     refusals: list[str]
     notes: list[str]
     old_parts: frozenset[Part]
-    warnings: list[str]
+    heading: str = OLD_FOLDER
 
 
 def judge_folder(
@@ -125,28 +142,30 @@ def judge_folder(
 ) -> Verdict:
     """Compare the folder with the hosts that answer. `history` is the history of the backups, the newest period last."""
     found = [
-        _compare_backup(backup, history) if backup and history else None,
+        _compare_backup(backup, history) if backup else None,
         *((_compare_ca(ca, hosts), _compare_crl(ca, hosts)) if ca else ()),
     ]
-    is_replacing = playbook == "change_passphrase" and bool(history) and not history[-1].recipients
-    differences = [each for each in found if each and not (is_replacing and each.relation == "retired")]
+    differences = [each for each in found if each and each.relation not in _list_allowed(playbook, history)]
     old_parts = frozenset(each.part for each in differences)
-    warnings = _unused_passphrase_warnings(backup, history[-1]) if backup and history and not found[0] and not is_replacing else []
     if playbook in INCIDENT_PLAYBOOKS:
-        return Verdict([], [f"OLD FOLDER: {each.sentence}. {IN_AN_INCIDENT[each.part]}" for each in differences], old_parts, warnings)
+        return Verdict([], [f"{each.label}: {each.sentence}. {IN_AN_INCIDENT[each.part]}" for each in differences], old_parts)
     steps = [NEXT_STEPS[relation] for relation in NEXT_STEPS if any(each.relation == relation for each in differences)]
     if playbook == "status":
-        return Verdict([], [*(f"OLD FOLDER: {each.sentence}" for each in differences), *steps], old_parts, warnings)
-    return Verdict([*(each.sentence for each in differences), *steps], [], old_parts, warnings)
+        return Verdict([], [*(f"{each.label}: {each.sentence}" for each in differences), *steps], old_parts)
+    heading = "the passphrase file is wrong" if all(each.relation in WRONG_PASSPHRASE for each in differences) else OLD_FOLDER
+    return Verdict([*(each.sentence for each in differences), *steps], [], old_parts, heading)
 
 
-def _unused_passphrase_warnings(folder: FolderBackup, newest: Period) -> list[str]:
-    if folder.must_test and folder.opens and newest.check and not folder.matches(newest):
-        return ["the passphrase file does not open the newest backup. If it has a new passphrase, backup_secret.yml makes a backup with it"]
-    return []
+def _list_allowed(playbook: str, history: t.Sequence[Period]) -> t.Collection[Relation]:
+    if playbook == "change_passphrase" and history and not history[-1].recipients:
+        return ("retired", "interrupted")
+    # A recovery proves the passphrase with the snapshot, which may be newer than all backups in the folder.
+    return WRONG_PASSPHRASE if playbook == "recover" else ()
 
 
 def _compare_backup(folder: FolderBackup, history: t.Sequence[Period]) -> Difference | None:
+    if not history:
+        return _find_flaw(folder)
     *earlier, newest = history
     if not folder.recipients and not newest.recipients:
         is_testable = folder.opens is not None and bool(newest.check)
@@ -158,12 +177,31 @@ def _compare_backup(folder: FolderBackup, history: t.Sequence[Period]) -> Differ
         own = [period for period in earlier if folder.has_backup_of(period)]
         relation: Relation = "forked" if own and (folder.opens or folder.recipients) and not folder.matches(own[-1]) else "behind"
         what = f"the recipients {', '.join(newest.recipients)}" if newest.recipients else "a passphrase"
-        return Difference("backup", relation, f"since {_readable(newest.since)}, the backups open with {what}, and this folder lacks that change")
-    return _find_retired_key(folder, history)
+        flaw = f". Its passphrase file {folder.flaw}" if folder.flaw else ""
+        return Difference("backup", relation, f"since {_readable(newest.since)}, the backups open with {what}, and this folder lacks that change{flaw}")
+    return _find_retired_key(folder, history) or _find_unknown_passphrase(folder, history)
+
+
+def _find_unknown_passphrase(folder: FolderBackup, history: t.Sequence[Period]) -> Difference | None:
+    """The folder is current, and its passphrase does not open the newest backup."""
+    is_reused = PASSPHRASE in folder.reused and any(map(folder.matches, history))
+    if folder.recipients or folder.is_new or is_reused:
+        return None
+    if history[-1].recipients:
+        return _find_flaw(folder)
+    if not folder.flaw and folder.kept_opens(history[-1].check):
+        return Difference("backup", "interrupted", "change_passphrase.yml has not finished, so the passphrase file does not open the backups")
+    cause = f"The file {folder.flaw}" if folder.flaw else "Look for a typing error, or for a blank too many or too few"
+    return Difference("backup", "unknown", f"the passphrase file does not open the backups. {cause}")
+
+
+def _find_flaw(folder: FolderBackup) -> Difference | None:
+    """A first passphrase must be what people see, because they will type it after a disaster."""
+    return Difference("backup", "flawed", f"the passphrase file {folder.flaw}") if folder.flaw else None
 
 
 def _find_retired_key(folder: FolderBackup, history: t.Sequence[Period]) -> Difference | None:
-    """The folder is current, and asks for another protection. That is how people change it, unless the key was in use before."""
+    """The folder is current, and asks for another protection. That is how people change recipients, unless the key was in use before."""
     # A holder of a share is no present recipient, because a recipient opens the backups alone.
     wanted = (folder.recipients - set(history[-1].recipients)) | (folder.holders - folder.list_keys(history[-1]))
     for period, following in reversed(list(itertools.pairwise(history))):

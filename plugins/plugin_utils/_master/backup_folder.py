@@ -11,10 +11,10 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import FolderBackup
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import Period, Source
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import Source
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient, list_escrows
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import was_replaced_after
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import make_tester
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import list_old_passphrases
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import find_flaw, make_tester
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import BackupSettings
 
 # The options of the actions control_node and master_plan that `read_backup_settings` reads, beside backup_dir and passphrase_file.
@@ -41,21 +41,32 @@ def read_backup_settings(options: t.Mapping[str, t.Any]) -> BackupSettings:
 
 
 def read_folder_backup(
-    files: ControlNodeFiles, options: t.Mapping[str, t.Any], own: t.Sequence[Source], history: t.Sequence[Period], *, must_test: bool = False
+    files: ControlNodeFiles, options: t.Mapping[str, t.Any], own: t.Sequence[Source], *, must_test: bool = True, is_new: bool = False
 ) -> FolderBackup:
     """`own` are the backups in the folder."""
     settings, holders = read_backup_settings(options), options["shares"].get("holders")
-    try:
-        opens = make_tester(files.read(settings.passphrase_file)) if settings.has_passphrase and not settings.recipients else None
-    except ControlNodeFileError:
-        opens = None  # a run that needs the passphrase reports this
-    is_interrupted = bool(history) and was_replaced_after(settings.passphrase_file, history[-1].since)
+    content = None if settings.recipients else _read_if_possible(files, settings.passphrase_file)
+
+    def kept_opens(check: str) -> bool:
+        kept = (_read_if_possible(files, path) for path in reversed(list_old_passphrases(settings.passphrase_file)))
+        return any(make_tester(each)(check) for each in kept if each)
+
     return FolderBackup(
         backups=frozenset(backup for source in own for period in source.periods for backup in period.backups),
         recipients=frozenset(settings.recipients),
-        opens=opens,
-        must_test=must_test or is_interrupted,
+        opens=None if content is None else make_tester(content),
+        must_test=must_test,
+        flaw="" if content is None else find_flaw(content),
+        kept_opens=kept_opens,
+        is_new=is_new,
         reused=frozenset(options["reused"]),
         holders=frozenset(map(str, holders.values() if isinstance(holders, dict) else ())),
         escrows={each["recipient"]: frozenset(each["holders"].values()) for each in list_escrows(options["backup_dir"])},
     )
+
+
+def _read_if_possible(files: ControlNodeFiles, path: str) -> bytes | None:
+    try:
+        return files.read(path) if os.path.isfile(path) else None
+    except ControlNodeFileError:
+        return None  # a run that needs the passphrase reports this

@@ -74,14 +74,18 @@ def parse_history(content: bytes) -> Source | None:
 
 
 def read_folder_sources(directory: str) -> list[Source]:
+    return list(list_folder_backups(directory).values())
+
+
+def list_folder_backups(directory: str) -> dict[pathlib.Path, Source]:
     """The backups that the playbooks have copied to the folder, the newest last. People may keep other backups there too."""
-    sources = []
+    sources = {}
     for about_path, about in read_descriptions(directory, f"*.age{ABOUT_SUFFIX}", _DESCRIPTION_FIELDS):
         path = pathlib.Path(about_path.removesuffix(ABOUT_SUFFIX))
         if path.name.endswith(f"-{str(about['sha256'])[:8]}.age"):
             content = path.read_bytes() if path.is_file() else b""
-            sources.append(_describe_backup(about, content if hashlib.sha256(content).hexdigest() == about["sha256"] else b""))
-    return [each for each in sources if each]
+            sources[path] = _describe_backup(about, content if hashlib.sha256(content).hexdigest() == about["sha256"] else b"")
+    return {path: source for path, source in sources.items() if source}
 
 
 def _describe_backup(about: t.Any, content: bytes) -> Source | None:

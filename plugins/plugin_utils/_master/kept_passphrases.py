@@ -24,8 +24,3 @@ def name_for_old_passphrase(path: str, now: datetime.datetime) -> str:
 def list_old_passphrases(path: str) -> list[str]:
     """The newest last."""
     return sorted(glob.glob(f"{glob.escape(path)}{_INFIX}*Z"))
-
-
-def was_replaced_after(path: str, time: str) -> bool:
-    """Whether the passphrase was replaced after a time in RFC 3339. If no backup has followed, that run was interrupted."""
-    return any(each.rpartition(_INFIX)[2] >= time.replace(":", "") for each in list_old_passphrases(path))

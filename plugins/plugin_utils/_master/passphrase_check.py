@@ -13,11 +13,12 @@ the backup itself. It has no part of the keyring.
 from __future__ import annotations
 
 import base64
+import contextlib
 import functools
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, legacy_passphrases, single_line
+from ansible_collections.holdfast.sso.plugins.module_utils._text import NotText, decode_file, has_invisible_character, legacy_passphrases, single_line
 lazy from cryptography.exceptions import InvalidTag
 lazy from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 lazy from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
@@ -46,10 +47,22 @@ def passes_check(passphrase: str, check: str) -> bool:
     return True
 
 
-def make_tester(content: bytes) -> t.Callable[[str], bool] | None:
-    """A function that says whether the passphrase in this file passes a check. None if the file has no passphrase."""
-    try:
-        passphrases = [single_line(decode_file(content)), *legacy_passphrases(content)]
-    except NotText:
-        return None
+def make_tester(content: bytes) -> t.Callable[[str], bool]:
+    """A function that says whether the passphrase in this file passes a check."""
+    passphrases = legacy_passphrases(content)
+    with contextlib.suppress(NotText):
+        passphrases.insert(0, single_line(decode_file(content)))
     return functools.cache(lambda check: any(passes_check(each, check) for each in passphrases))
+
+
+def find_flaw(content: bytes) -> str:
+    """Why the passphrase in this file is not the one that a person sees, or "". It continues a sentence about the file, and quotes nothing."""
+    if re.search(rb"^<{7} ", content, re.MULTILINE):
+        return "has the conflict markers of git"
+    try:
+        passphrase = single_line(decode_file(content))
+    except NotText as error:
+        return f"has no usable passphrase: {error}"
+    if passphrase != passphrase.strip():
+        return f"has a blank at the {'end' if passphrase[-1].isspace() else 'beginning'} of its line"
+    return "has an invisible character" if has_invisible_character(passphrase) else ""

@@ -4,12 +4,15 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether site.yml would begin a new environment where one exists. It reads only the parts that the hosts have reported."""
+"""Decides whether site.yml would begin a new environment where one exists. That may be on these hosts, or in the control node's folder."""
 
 import dataclasses
 import glob
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.environment_id import GUIDE, OWN_FOLDER
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups
 
 RESTORE = "run restore_database.yml (docs/runbooks/database-lost.md)"
@@ -32,6 +35,7 @@ class Survey:
     backup_dir: str = ""
     is_new: bool = False
     key_holders: t.Collection[str] = ()
+    pki_dir: str = ""
 
     def having(self, *wanted: str) -> list[str]:
         return sorted(name for name, parts in self.parts.items() if set(wanted) & set(parts))
@@ -54,10 +58,9 @@ class Survey:
         return is_blank and not self.having("database")
 
     @property
-    def has_only_backups(self) -> bool:
-        """Whether no host that answers shows an environment, and this control node has a backup of its master secret."""
-        has_environment = self.holders or self.having("database", "postgresql database")
-        return not has_environment and bool(self.backup_dir) and bool(glob.glob(f"{glob.escape(self.backup_dir)}/*.age"))
+    def shows_environment(self) -> bool:
+        """Whether a host that answers has an environment."""
+        return bool(self.holders or self.having("database", "postgresql database"))
 
 
 def new_environment_errors(survey: Survey) -> t.Iterator[str]:
@@ -80,20 +83,31 @@ def new_environment_errors(survey: Survey) -> t.Iterator[str]:
             f" begin an empty environment there. To get the data back, {RESTORE}. To give up all values and begin again, see"
             " docs/operations/removal.md"
         )
-    elif (silent := [name for name in survey.silent if name in survey.groups.get("sso_servers", ())]) and survey.has_only_backups and not survey.is_new:
-        yield (
-            f"the run would begin a new environment, but {survey.backup_dir} has backups of one, and {', '.join(silent)} may have it and did not"
-            f" answer. Bring the host back, and {RESTORE}. If all hosts are lost, run recover.yml. To begin again, add -e sso_environment_is_new=true"
-        )
+    elif not survey.shows_environment:
+        yield from _used_folder_errors(survey)
 
 
-def new_environment_warnings(survey: Survey) -> list[str]:
-    if not survey.has_only_backups:
-        return []
-    return [
-        f"no server has an environment, but {survey.backup_dir} has backups of one. On an empty database, this run begins a new environment"
-        " without its values. To get them back, stop this run, and run recover.yml on empty hosts (docs/operations/recovery.md)"
-    ]
+def _used_folder_errors(survey: Survey) -> t.Iterator[str]:
+    """New servers cannot ask an external database yet, and it may have the folder's environment. The role master decides then."""
+    silent = [name for name in survey.silent if name in survey.groups.get("sso_servers", ())]
+    if not (survey.is_database_new or survey.is_new or silent) or not (use := _describe_use_of_folder(survey)):
+        return
+    if silent and not survey.is_new:
+        yield f"{', '.join(silent)} did not answer, and may have the environment of this folder. If so, bring the host back, and {RESTORE}"
+    yield (
+        f"the run would begin a new environment, but {use}. If its hosts are lost, run recover.yml to get the values back"
+        f" (docs/operations/recovery.md). A new environment never gets the CA or the passphrase of another one. So to begin one, {OWN_FOLDER} ({GUIDE})"
+    )
+
+
+def _describe_use_of_folder(survey: Survey) -> str:
+    """What shows that an environment has used the folder, or "". An interrupted first run has certified only hosts of this inventory."""
+    if survey.backup_dir and glob.glob(f"{glob.escape(survey.backup_dir)}/*.age"):
+        return f"{survey.backup_dir} has backups of an existing one"
+    certified = {common_name(each.subject).lower() for each in read_issued(survey.pki_dir).values()} if survey.pki_dir else set()
+    if certified and certified.isdisjoint(name.lower() for hosts in survey.groups.values() for name in hosts):
+        return f"the CA in {survey.pki_dir} belongs to an existing one, with the host {min(certified)}"
+    return ""
 
 
 def _have(names: t.Sequence[str], limit: int = 10) -> str:

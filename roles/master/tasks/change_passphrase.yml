@@ -16,7 +16,7 @@
   ansible.builtin.include_tasks: backup/make.yml
   when: __sso_master_plan.lacks_newest_backup
 
-# From here on, the folder is ahead of the hosts. If this run stops, the next site.yml or backup_secret.yml brings them forward too.
+# From here on, the folder is ahead of the hosts. If this run stops, other playbooks refuse the new passphrase until it has run again.
 - name: Keep the old passphrase, and write the new one
   holdfast.sso._replace_passphrase:
     path: "{{ _sso_backup_passphrase_file }}"

@@ -14,6 +14,7 @@
     backup_dir: "{{ _sso_backup_dir }}"
     passphrase_file: "{{ _sso_backup_passphrase_file }}"
     may_replace_passphrase: "{{ sso_backup_new_passphrase | bool }}"
+    has_new_passphrase: "{{ _sso_has_new_passphrase | default(false) }}"
     recipients: "{{ sso_backup_recipients | holdfast.sso.as_list }}"
     shares: "{{ _sso_backup_shares }}"
     reused: "{{ sso_backup_reuse_retired | holdfast.sso.as_list }}"

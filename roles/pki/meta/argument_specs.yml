@@ -24,7 +24,7 @@ argument_specs:
         description:
           - Confirms that the environment is new. You need it only if the host of the database does not answer, because that host could
             already belong to an environment.
-          - A host that answers and already belongs to an environment is refused in any case.
+          - A host that answers and already belongs to an environment is refused in any case. So is the folder of another environment.
         type: bool
         default: false
       sso_ca_days:

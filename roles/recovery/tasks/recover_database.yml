@@ -69,6 +69,13 @@
                 proof={'refused': __sso_recovery_proof.stderr ~ __sso_recovery_proof.stdout}, openers=_sso_opener, backup=_sso_recover_secret)).refused }}
       when: __sso_recovery_proof.rc != 0
 
+    - name: Refuse the folder of another environment
+      holdfast.sso.refuse:
+        heading: the recovery was refused. Take the CA of this folder off the new hosts (docs/operations/removal.md)
+        reasons: >-
+          {{ '_control_node.environment_id.recovery_folder_errors' | holdfast.sso._decide(
+               backup_dir=_sso_backup_dir, environment_id=(__sso_recovery_proof.stdout | from_json).environment_id) }}
+
     - name: Refuse rows without signatures, unless they are to be adopted
       holdfast.sso.refuse:
         heading: the recovery was refused, and there is no environment yet

@@ -37,3 +37,4 @@
     _sso_is_server: "{{ 'sso_servers' in group_names }}"
     _sso_asked_others: "{{ __sso_others.results | default([]) }}"
     _sso_old_backups: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
+    _sso_old_ca: "{{ sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path }}"

@@ -29,9 +29,7 @@
     reasons: >-
       {{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors
          + '_preflight.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) + _sso_removed_errors }}
-    warnings: >-
-      {{ _sso_host_problems.warnings + '_preflight.new_environment.new_environment_warnings' | holdfast.sso._decide(
-           groups=groups, parts=_sso_parts_by_host, backup_dir=_sso_old_backups | default('')) }}
+    warnings: "{{ _sso_host_problems.warnings }}"
   vars:
     _sso_host_problems: "{{ '_server.checks.collect_problems' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
     _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
@@ -57,6 +55,7 @@
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host, others=_sso_others,
            silent=_sso_asked_others | default([]) | rejectattr('host', 'defined') | map(attribute='item'), backup_dir=_sso_old_backups | default(''),
+           pki_dir=_sso_old_ca | default(''),
            may_be_new=sso_environment_is_new | default(false) | bool, restores_database=_sso_restores_database, lost=_sso_lost_members | default([]),
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
            managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}

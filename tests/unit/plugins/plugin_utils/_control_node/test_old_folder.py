@@ -79,7 +79,7 @@ TRUST, ISSUE, DROP = folder("AB", "A", 2, next_ca="B"), folder("AB", "B", 3, nex
 TABLE: dict[tuple[str, str], tuple[Case, str | None]] = {
     ("passphrase", "current"): ({"backup": passphrase("new", "b1", "b2"), "history": PASSPHRASES}, None),
     ("passphrase", "behind"): ({"backup": passphrase("old", "b1"), "history": PASSPHRASES}, "backup"),
-    ("passphrase", "ahead"): ({"backup": passphrase("newer", "b1", "b2"), "history": PASSPHRASES}, None),
+    ("passphrase", "ahead"): ({"backup": dataclasses.replace(passphrase("newer", "b1", "b2"), is_new=True), "history": PASSPHRASES}, None),
     ("passphrase", "forked"): ({"backup": passphrase("mine", "b1"), "history": PASSPHRASES}, "backup"),
     ("recipients", "current"): ({"backup": recipients("ann", "b1", "b2"), "history": RECIPIENTS}, None),
     ("recipients", "behind"): ({"backup": recipients("ann bob", "b1"), "history": RECIPIENTS}, "backup"),
@@ -179,6 +179,7 @@ def test_run_without_a_backup_saves_the_time_for_testing_the_passphrase() -> Non
     assert judge_folder("site", backup=current, history=PASSPHRASES).refusals == []
 
 
-@pytest.mark.parametrize(("word", "warns"), [("new", False), ("mistyped", True)])
-def test_passphrase_that_opens_no_backup_gets_a_warning(word: str, warns: bool) -> None:
-    assert bool(judge_folder("status", backup=passphrase(word, "b2"), history=PASSPHRASES).warnings) == warns
+@pytest.mark.parametrize("playbook", sorted(STOP | SKIP_STEPS | ONLY_SAY))
+def test_unknown_passphrase_gets_no_backup_unless_a_recovery_proves_it(playbook: str) -> None:
+    verdict = judge_folder(playbook, backup=passphrase("mistyped", "b2"), history=PASSPHRASES)
+    assert (bool(verdict.refusals), verdict.old_parts) == (playbook in STOP, set() if playbook == "recover" else {"backup"})

@@ -6,15 +6,13 @@
 
 from __future__ import annotations
 
+import datetime
 import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import (
-    Survey,
-    new_environment_errors,
-    new_environment_warnings,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import Survey, new_environment_errors
 
 GROUPS = {"sso_servers": ["m1", "s1"], "sso_master": ["m1"], "sso_database": ["db1"]}
 NEW_HOSTS: dict[str, list[str]] = {"m1": [], "s1": [], "db1": []}
@@ -62,13 +60,31 @@ def test_other_runs_are_allowed(parts: dict[str, list[str]]) -> None:
     assert errors(parts) == ""
 
 
-def test_new_hosts_get_a_warning_only_if_there_are_backups(backup_dir: str, tmp_path: pathlib.Path) -> None:
-    (warning,) = new_environment_warnings(Survey(GROUPS, NEW_HOSTS, backup_dir=backup_dir))
-    assert ("run recover.yml" in warning, errors({}, backup_dir=backup_dir)) == (True, "")
-    assert new_environment_warnings(Survey(GROUPS, NEW_HOSTS, backup_dir=str(tmp_path))) == []
-    assert new_environment_warnings(Survey(GROUPS, {"m1": ["ledger"]}, backup_dir=backup_dir)) == []
+@pytest.mark.parametrize("engine", ["postgresql", "sqlite"])
+@pytest.mark.parametrize("is_new", [False, True])
+def test_new_hosts_are_refused_if_the_folder_has_backups(backup_dir: str, tmp_path: pathlib.Path, engine: str, is_new: bool) -> None:
+    refusal = errors({}, engine=engine, backup_dir=backup_dir, is_new=is_new)
+    assert "run recover.yml" in refusal and "a folder of its own" in refusal
+    assert errors({}, engine=engine, backup_dir=str(tmp_path), is_new=is_new) == ""
+
+
+def test_new_servers_may_join_a_database_that_can_have_the_environment_of_the_backups(backup_dir: str) -> None:
+    assert errors({"db1": ["postgresql", "postgresql database"]}, backup_dir=backup_dir) == ""
+    external = Survey({"sso_servers": ["m1"]}, {"m1": []}, "external", backup_dir=backup_dir)
+    assert list(new_environment_errors(external)) == []
+
+
+@pytest.mark.parametrize(("certified", "is_refused"), [("production-m1", True), ("m1", False)])
+def test_ca_of_other_hosts_is_refused_but_an_interrupted_first_run_goes_on(tmp_path: pathlib.Path, certified: str, is_refused: bool) -> None:
+    key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
+    authority = ca.load_ca(ca.create_ca_certificate(key, "standby", 10, now), key)
+    spec = ca.CertificateSpec(certified, ca.subject_alternative_names([f"DNS:{certified}"]), 5)
+    issued = ca.issue_certificate(authority, ca.create_csr(ca.generate_private_key_pem()), spec, now)
+    (tmp_path / "issued").mkdir()
+    (tmp_path / "issued/host.pem").write_text(ca.certificate_to_pem(issued))
+    assert ("a folder of its own" in errors({}, pki_dir=str(tmp_path))) == is_refused
 
 
 def test_silent_server_may_have_the_environment_of_the_backups(backup_dir: str) -> None:
-    assert "s1 may have it and did not answer" in errors({}, backup_dir=backup_dir, silent=["s1"])
-    assert errors({}, backup_dir=backup_dir, silent=["s1"], is_new=True) == errors({}, silent=["s1"]) == ""
+    assert "s1 did not answer, and may have the environment" in errors({}, backup_dir=backup_dir, silent=["s1"])
+    assert errors({}, silent=["s1"]) == ""
