@@ -17,12 +17,17 @@ author:
   - Holdfast maintainers (!UNKNOWN)
 description:
   - These are the files in the directory C(rclone.d) beside the configuration that the configuration names, and C(ca.pem) there.
-  - Warns of a file that is missing, and of one that is named by another path.
+  - Fails if a remote would accept any SFTP server, or if a file is missing. Warns of a file that is named by another path.
 options:
   config:
     description: The configuration of rclone on the control node.
     type: path
     required: true
+  may_lack_files:
+    description: Whether files may be missing. A recovery needs only those of the remote that it reads.
+    type: bool
+    default: false
+    version_added: 0.6.0
 extends_documentation_fragment:
   - holdfast.sso._control_node
   - holdfast.sso._attributes.info

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import secrets
 import shutil
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -75,6 +76,13 @@ def test_files_of_rclone_follow_the_control_node(env: Environment, storage: Stor
     shutil.copy(storage.config, control)
     assert f"{SFTP}: works" in env.run_playbook("site").text
     assert files() == expected("keeper")
+
+
+def test_sftp_remote_without_known_hosts_is_refused_before_anything_changes(env: Environment, storage: Storage, tmp_path: Path) -> None:
+    shutil.copytree(storage.files, tmp_path / "rclone.d")
+    (config := tmp_path / "rclone.conf").write_text(storage.config.read_text().replace("known_hosts_file", "# known_hosts_file"))
+    refusal = env.run_failing_playbook("site", "-e", f"sso_snapshot_rclone_config={config}")
+    assert ("would accept any SFTP server" in refusal.text, refusal.changes) == (True, [])
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 - name: Find the files that belong to the configuration of rclone
   holdfast.sso._rclone_files:
     config: "{{ _sso_rclone_config }}"
+    may_lack_files: true
   register: __sso_rclone_files
 
 - name: Copy the configuration of rclone and its files to the host, into memory

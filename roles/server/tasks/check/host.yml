@@ -4,6 +4,7 @@
   ansible.builtin.set_fact:
     _sso_os: "{{ _sso_found_host.platform.os }}"
     _sso_is_listed: "{{ sso_may_become_master | bool }}"
+    _sso_used_rclone_config: "{{ _sso_rclone_source if _sso_is_server and _sso_snapshot_remotes else '' }}"
     _sso_addresses:
       present: "{{ _sso_found_host.addresses | default({}) }}"
       wanted: "{{ _sso_wanted_addresses if _sso_is_server else {} }}"

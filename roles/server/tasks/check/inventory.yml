@@ -60,3 +60,9 @@
            topologies=dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='sso_topology', default='standby_promotion'))),
            managed=_sso_parts_by_host | dict2items | selectattr('value', 'contains', 'agent') | map(attribute='key')) }}
   run_once: true
+
+- name: Refuse a configuration of rclone that lacks a file, or accepts any SFTP server
+  holdfast.sso._rclone_files:
+    config: "{{ item }}"
+  loop: "{{ ansible_play_hosts | map('extract', hostvars, '_sso_used_rclone_config') | select | unique }}"
+  run_once: true

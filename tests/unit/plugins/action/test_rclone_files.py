@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Only the files that a configuration of rclone names go to the hosts, and a file that a recovery would lack gives a warning."""
+"""Only the files that a configuration of rclone names go to the hosts, and no remote may accept any SFTP server."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_files_of_an_encrypted_configuration_are_listed(tmp_path: pathlib.Path) 
         path.write_text("text")
     (tmp_path / "rclone.conf").write_text(CONFIG)
     tasks = [
-        {"holdfast.sso._rclone_files": {"config": "rclone.conf"}, "register": "found"},
+        {"holdfast.sso._rclone_files": {"config": "rclone.conf", "may_lack_files": True}, "register": "found"},
         {"ansible.builtin.copy": {"content": "{{ found | to_json }}", "dest": str(tmp_path / "found")}},
     ]
     play = {"hosts": "localhost", "gather_facts": False, "vars": {"ansible_python_interpreter": sys.executable}, "tasks": tasks}
@@ -44,6 +44,24 @@ def test_files_of_an_encrypted_configuration_are_listed(tmp_path: pathlib.Path) 
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
     found, output = json.loads((tmp_path / "found").read_text()), " ".join((done.stdout + done.stderr).split())
     assert (found["names"], found["paths"]) == (["by-hand", "ca.pem", "key", "lost"], [f"{files}/ca.pem", f"{files}/key"])
-    assert f"names {files}/lost, which is missing" in output
     assert re.findall(r"(\w+) in \S+ names a file that no role copies", output) == ["known_hosts_file", "service_account_file"]
+    assert "canary" not in output
+
+
+def test_missing_file_and_remotes_that_accept_any_sftp_server_are_refused(tmp_path: pathlib.Path) -> None:
+    remotes = {
+        "plain": "type = sftp\r\npass = canary",
+        "commented": "type=sftp\n# known_hosts_file = /etc/ssh/ssh_known_hosts",
+        "empty": "known_hosts_file =\ntype = sftp",
+        "wrapped": "type = crypt\nremote = :sftp,host=canary:folder",
+        "checked": "type = sftp\nknown_hosts_file = ${RCLONE_CONFIG_DIR}/rclone.d/lost",
+        "bucket": "type = s3",
+    }
+    (tmp_path / "rclone.conf").write_text("".join(f"[{name}]\n{settings}\n" for name, settings in remotes.items()))
+    play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"holdfast.sso._rclone_files": {"config": "rclone.conf"}}]}
+    (tmp_path / "play.json").write_text(json.dumps([play]))
+    done = subprocess.run([sys.executable, "-m", "ansible", "playbook", "--check", "play.json"], cwd=tmp_path, capture_output=True, text=True, check=False)
+    output = " ".join((done.stdout + done.stderr).split())
+    assert (done.returncode, set(re.findall(r"the remote (\w+) in \S+ would accept any", output))) == (2, {"plain", "commented", "empty", "wrapped"})
+    assert f"names {tmp_path}/rclone.d/lost, which is missing" in output
     assert "canary" not in output
