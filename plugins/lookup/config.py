@@ -19,8 +19,8 @@ options:
   _terms:
     description:
       - The configurations, each as C(APPLICATION/NAME).
-      - Without any, the lookup only loads its code and the key of its certificate, and asks no server. If a task's name does that, all
-        later lookups of the run start faster.
+      - Without any, and without O(field), the lookup only loads its code and the key of its certificate, and asks no server. If a task's
+        name does that, all later lookups of the run start faster.
     type: list
     elements: str
     required: true
@@ -78,8 +78,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._bytecode import keep
 with keeping_bytecode():
     from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
     from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
-        flatten_lookup_terms,
         hide_values,
+        list_names,
         require_field_value,
         set_lookup_options,
         ssod_client,
@@ -92,8 +92,9 @@ class LookupModule(LookupBase):
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         set_lookup_options(self, variables or {}, kwargs)
+        names = list_names(terms, self.get_option("field"))
         with ssod_client(self, variables or {}) as api:
-            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
+            return [self._look_up(api, term) for term in names]
 
     def _look_up(self, api: t.Any, term: str) -> t.Any:
         application, _unused, name = term.partition("/")

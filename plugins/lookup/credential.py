@@ -62,8 +62,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._bytecode import keep
 with keeping_bytecode():
     from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
     from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
-        flatten_lookup_terms,
         hide_values,
+        list_names,
         require_field_value,
         set_lookup_options,
         ssod_client,
@@ -76,8 +76,9 @@ class LookupModule(LookupBase):
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         set_lookup_options(self, variables or {}, kwargs)
+        names = list_names(terms, self.get_option("field"))
         with ssod_client(self, variables or {}) as api:
-            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
+            return [self._look_up(api, term) for term in names]
 
     def _look_up(self, api: t.Any, application: str) -> t.Any:
         response = api.get("applications", application, "credentials")

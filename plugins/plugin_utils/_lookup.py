@@ -64,12 +64,20 @@ def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any], giv
         raise AnsibleLookupError("; ".join(misspelled_name_errors(given, options, "the option ")))
 
 
-def flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
+def list_names(terms: t.Iterable[t.Any], field: str | None) -> list[str]:
+    """The names to look up. Raises AnsibleLookupError for a `field` without any, because a task would use `[]` as the value."""
+    names = _flatten_lookup_terms(terms)
+    if field is not None and not names:
+        raise AnsibleLookupError(f"the lookup has field={field}, but no name to look up: add the name, or check that its variable is not an empty list")
+    return names
+
+
+def _flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
     """The terms as text. A term can be a list, as in lookup(NAME, my_list), or a number. Raises AnsibleLookupError for others."""
     names = []
     for term in terms:
         if isinstance(term, (list, tuple)):
-            names += flatten_lookup_terms(term)
+            names += _flatten_lookup_terms(term)
         elif isinstance(term, (str, int)) and not isinstance(term, bool):
             names.append(str(term))
         else:

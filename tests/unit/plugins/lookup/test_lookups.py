@@ -124,6 +124,9 @@ def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.
     ("expression", "words"),
     [
         ("lookup('holdfast.sso.config', 'payroll')", "'payroll' is not the name of a configuration. Next: write APPLICATION/NAME"),
+        ("lookup('holdfast.sso.config', field='password')", "has field=password, but no name to look up"),
+        ("lookup('holdfast.sso.config', [], field='password')", "has field=password, but no name to look up"),
+        ("lookup('holdfast.sso.credential', field='password')", "has field=password, but no name to look up"),
         ("lookup('holdfast.sso.credential', none)", "a term must be text, and one is empty"),
         ("lookup('holdfast.sso.config', 'payroll/gateway', field='prot')", "name one of its fields: host, password"),
         ("lookup('holdfast.sso.config', 'payroll/gateway', feild='host')", "the option feild does not exist: did you mean field?"),
