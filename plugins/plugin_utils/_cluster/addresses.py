@@ -47,19 +47,20 @@ def _link_in_use(host: Host, member: str) -> str:
 
 
 def is_same_address(one: str, other: str, hosts: Hosts) -> bool:
-    return one == other or bool(_look_up(one, hosts.values()) & _look_up(other, hosts.values()))
+    return bool({one, *_look_up(one, hosts.values())} & {other, *_look_up(other, hosts.values())})
 
 
 def corosync_addresses(wanted: t.Mapping[str, str], hosts: Hosts) -> dict[str, str]:
     """What corosync.conf says for each member, whose link address is in `wanted`.
 
     Debian maps a host's own name to 127.0.1.1, and Corosync would listen there. So such a name is replaced by the IP address that the other
-    members find for it. A member that has formed a cluster under its name keeps it.
+    members find for it. That also holds for a member that runs under its name, if it is certain which address it uses.
     """
     candidates = {
         name: _keep_own(hosts[name], _look_up(address, hosts.values()))
         for name, address in wanted.items()
-        if name in hosts and not _finds_itself(hosts[name], address) and _link_in_use(hosts[name], name) != address
+        if name in hosts and not _finds_itself(hosts[name], address)
+        if _link_in_use(hosts[name], name) != address or _finds_loopback(hosts[name], address)
     }
     in_use = {name: _look_up(_link_in_use(hosts.get(name, Host()), name), hosts.values()) for name in wanted}
     # All members need the same version of IP. Like Corosync, prefer IPv6.
@@ -67,14 +68,19 @@ def corosync_addresses(wanted: t.Mapping[str, str], hosts: Hosts) -> dict[str, s
     has_ipv6 = all(any(":" in each for each in choice) for choice in choices)
     chosen = dict(wanted)
     for name, found in candidates.items():
-        chosen[name] = min(found & in_use[name] or found, key=lambda each: ((":" in each) != has_ipv6, each), default=wanted[name])
+        if _link_in_use(hosts[name], name) == wanted[name]:
+            # A reload must not change the address of a running member.
+            possible = [each for each in found if (":" in each) == has_ipv6]
+            chosen[name] = possible[0] if len(possible) == 1 else wanted[name]
+        else:
+            chosen[name] = min(found & in_use[name] or found, key=lambda each: ((":" in each) != has_ipv6, each), default=wanted[name])
     return chosen
 
 
-def loopback_warnings(addresses: t.Mapping[str, str], hosts: Hosts) -> list[str]:
+def loopback_errors(addresses: t.Mapping[str, str], hosts: Hosts) -> list[str]:
     """`addresses` are those of `corosync_addresses`."""
     return [
-        f"{name} resolves {address} to a loopback address, so its Corosync will not find the others after a restart: correct /etc/hosts there, or"
+        f"{name} resolves {address} to a loopback address, so its Corosync would not find the others after a restart: correct /etc/hosts there, or"
         f" set {LINK_VARIABLE} to the IP address that it has in the cluster"
         for name, address in addresses.items()
         if name in hosts and _finds_loopback(hosts[name], address) and _link_in_use(hosts[name], name) == address

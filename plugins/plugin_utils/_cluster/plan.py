@@ -22,7 +22,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import (
     corosync_addresses,
     is_same_address,
-    loopback_warnings,
+    loopback_errors,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
@@ -67,7 +67,6 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     """Plan how the cluster gets the members of the inventory. The result has these keys:
 
     errors       the reasons against the run
-    warnings     what will fail later
     steps        what tasks/members of the role cluster do, in this order
     is_changing  whether this run changes the members, or completes such a change
     nodes        the id and the address of each member afterwards
@@ -91,8 +90,8 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     if begun := {host.given_up for host in hosts.values()} - {"", ",".join(sorted(inventory.lost))}:
         errors = [f"a rebuild of the cluster is not complete: run rebuild_cluster.yml -e sso_lost_members={min(begun)}"]
     is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
-    warnings = loopback_warnings(addresses, hosts)
-    return {"errors": errors, "warnings": warnings, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
+    errors += loopback_errors(addresses, hosts)
+    return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
 
 
 def _number_nodes(addresses: t.Mapping[str, str], in_files: Nodes, running: RunningCluster | None) -> Nodes:

@@ -19,7 +19,6 @@
 - name: Refuse what cannot work, and list every reason
   holdfast.sso.refuse:
     reasons: "{{ _sso_member_plan.errors + (_sso_cluster_errors if _sso_configures_members else []) }}"
-    warnings: "{{ _sso_member_plan.warnings }}"
   vars:
     # With --limit, site.yml may have only a former member here.
     _sso_configures_members: "{{ _sso_also_asked is not defined or ansible_play_hosts | intersect(_sso_members) is truthy }}"

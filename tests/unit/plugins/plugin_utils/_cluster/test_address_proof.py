@@ -37,23 +37,31 @@ def plan(wanted: Fields, results: list[Fields]) -> Fields:
 
 
 @pytest.mark.parametrize(
-    ("wanted", "results", "written", "warnings"),
+    ("wanted", "results", "written"),
     [
-        (NAMES, survey(), IPV4, 0),
-        (NAMES, survey(debian=""), NAMES, 0),
-        (NAMES, survey(debian="a"), IPV4 | {"b": "b"}, 0),
-        (NAMES, survey(dns=DUAL_STACK), IPV6, 0),
-        (NAMES, survey(dns={"a": DUAL_STACK["a"]}), IPV4, 0),
-        (NAMES, survey(in_use=IPV4, dns=DUAL_STACK), IPV4, 0),
-        (NAMES, survey(in_use=NAMES), NAMES, 2),
-        (IPV4, survey(in_use=NAMES), IPV4, 0),
-        (NAMES, survey(in_use={"a": "203.0.113.1", "b": "203.0.113.2"}, joined=[], is_quorate=False), IPV4, 0),
+        (NAMES, survey(), IPV4),
+        (NAMES, survey(debian=""), NAMES),
+        (NAMES, survey(debian="a"), IPV4 | {"b": "b"}),
+        (NAMES, survey(dns=DUAL_STACK), IPV6),
+        (NAMES, survey(dns={"a": DUAL_STACK["a"]}), IPV4),
+        (NAMES, survey(in_use=IPV4, dns=DUAL_STACK), IPV4),
+        (NAMES, survey(in_use=NAMES), IPV4),
+        (NAMES, survey(in_use=NAMES, debian="a"), IPV4 | {"b": "b"}),
+        (NAMES, survey(in_use=NAMES, debian=""), NAMES),
+        (NAMES, survey(in_use=NAMES, dns=DUAL_STACK), IPV6),
+        (IPV4, survey(in_use=NAMES), IPV4),
+        (NAMES, survey(in_use={"a": "203.0.113.1", "b": "203.0.113.2"}, joined=[], is_quorate=False), IPV4),
     ],
 )
-def test_corosync_gets_addresses_at_which_it_can_listen(wanted: Fields, results: list[Fields], written: Fields, warnings: int) -> None:
+def test_corosync_gets_addresses_at_which_it_can_listen(wanted: Fields, results: list[Fields], written: Fields) -> None:
     planned = plan(wanted, results)
     assert {name: node["address"] for name, node in planned["nodes"].items()} == written
-    assert (planned["errors"], planned["steps"], len(planned["warnings"])) == ([], [], warnings)
+    assert (planned["errors"], planned["steps"]) == ([], [])
+
+
+def test_member_that_finds_only_its_loopback_address_is_refused_if_its_address_is_not_known() -> None:
+    (error,) = plan(NAMES, survey(in_use=NAMES, debian="a", dns={"a": []}))["errors"]
+    assert error.startswith("a resolves a to a loopback address") and "set sso_cluster_link_address" in error
 
 
 @pytest.mark.parametrize(("in_use", "kept"), [(NAMES, []), (IPV4, ["a", "b"])])
