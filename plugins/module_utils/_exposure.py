@@ -4,13 +4,14 @@
 
 # Note that this module util is **PRIVATE** to the collection. It can change at any time.
 
-"""Finds out which of the values that a principal has seen are still current. No result has a value.
+"""Finds out which of the values that a principal has seen are still current. No verdict has a value.
 
 An audit line names no version. So every version counts as seen that was written before the principal's last act on its configuration.
 """
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import datetime
 import json
@@ -59,6 +60,18 @@ class Version(t.NamedTuple):
         )
 
 
+class Judgement(t.NamedTuple):
+    """The report's verdict on one configuration, the values that the principal can have seen there, and the secrets among or inside them."""
+
+    verdict: str
+    values: t.AbstractSet[str] = frozenset()
+    secrets: t.AbstractSet[str] = frozenset()
+
+
+def may_be_secret(field: str, masked: t.Sequence[str]) -> bool:
+    return field in masked or bool(SECRET_FIELD.search(field))
+
+
 def find_account(value: str) -> str:
     """JSON or a connection string without its passwords. Any other value is only a password, and gives an empty text."""
     if value.lstrip().startswith(("{", "[")):
@@ -101,8 +114,8 @@ def may_have_new_masks(api: SsodClient, application: str) -> bool:
     return not any(each["action"] == "create" for each in own) or any(each["action"] != "create" and "fields" in each["fields"] for each in own)
 
 
-def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[str, Seen]) -> str:
-    """Return the report's verdict on one configuration: whether the values that the principal has seen are still current.
+def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[str, Seen]) -> Judgement:
+    """Find out whether the values that the principal has seen in one configuration are still current there.
 
     `seen` is by the name of the configuration. A pending value counts together with its configuration, because it can become current.
     """
@@ -110,22 +123,64 @@ def judge_config(api: SsodClient, application: str, name: str, seen: t.Mapping[s
     own, pending = (seen.get(each, Seen()) for each in names)
     try:
         current = [(api.find("applications", application, "config", each, reveal="true") or {}).get("properties", {}) for each in names]
-        if not any(current):
-            return "DELETED HERE, but its target may still accept it"
         if any(each.unmasked > each.everything for each in (own, pending)) and may_have_new_masks(api, application):
             own, pending = (Seen(max(each), max(each)) for each in (own, pending))
         versions = read_versions(api, application, name)
-        staged = find_seen_values(read_versions(api, application, names[1]), pending) if any(pending) else set()
+        pending_versions = read_versions(api, application, names[1]) if any(pending) else []
     except SsodRefusal as refusal:
-        return f"COUNTS AS CURRENT, because it cannot be compared: {refusal.detail}"
+        return Judgement(f"COUNTS AS CURRENT, because it cannot be compared: {refusal.detail}")
+    staged = find_seen_values(pending_versions, pending)
     if staged is None and not current[1]:
         # It was discarded, or became the next version.
         activated = min((each.earliest for each in versions if each.latest + 2 * CLOCK_TOLERANCE > max(pending)), default=0.0)
         staged, own = set(), Seen(*(max(each, activated) for each in own))
     known = find_seen_values(versions, own)
+    fields = [(field, value, each.masked) for each in (*versions, *pending_versions) for field, value in (each.values or {}).items()]
     if known is None or staged is None:
-        return "COUNTS AS CURRENT, because the history lacks the version that was read"
-    return _describe(known | staged, versions, *current)
+        verdict, values = "COUNTS AS CURRENT, because the history lacks the version that was read", {value for _field, value, _masked in fields}
+    else:
+        verdict, values = _describe(known | staged, versions, *current), known | staged
+    secrets = {value for field, value, masked in fields if value in values and may_be_secret(field, masked)}
+    secrets |= {part for value in values for pattern in (URL_PASSWORD, SECRET_SETTING) for part in pattern.findall(value)}
+    return Judgement(verdict if any(current) else "DELETED HERE, but its target may still accept it", values - {""}, secrets - {""})
+
+
+def describe_copies(api: SsodClient, judgements: t.Mapping[str, Judgement]) -> t.Iterator[str]:
+    """Yield a line for each configuration that has a value which the principal has seen in another one. `judgements` are by APPLICATION/NAME."""
+    index = SeenIndex(judgements)
+    for application in api.get("applications")["applications"] if any(each.values for each in judgements.values()) else ():
+        path = ("applications", application["name"], "config")
+        try:
+            for name in (each["name"] for each in (api.get(*path)["configs"] if application["type"] == "config_store" else ())):
+                config, entry = api.find(*path, name, reveal="true") or {"properties": {}}, f"{application['name']}/{name}"
+                for field, value in sorted(config["properties"].items()):
+                    if finding := index.describe(entry.removesuffix(PENDING_SUFFIX), field, value, may_be_secret(field, config["masked"])):
+                        yield f"{entry}: {finding}"
+        except SsodRefusal as refusal:
+            yield f"{application['name']}: NOT COMPARED: {refusal.detail}"
+
+
+class SeenIndex:
+    """Knows in which configurations the principal has seen a text. Open values, such as a port, count only if a secret field has them now."""
+
+    def __init__(self, judgements: t.Mapping[str, Judgement]) -> None:
+        self._values, self._secrets, self._parts = (collections.defaultdict(set) for _kind in range(3))
+        for entry, judgement in judgements.items():
+            for value in judgement.values:
+                self._values[value].add(entry)
+            for secret in judgement.secrets:
+                self._secrets[secret].add(entry)
+                for part in split_value(secret):
+                    self._parts[part].add(entry)
+
+    def describe(self, entry: str, field: str, value: str, is_secret: bool) -> str:
+        """The finding for one current field, or "" if the principal has seen nothing of it in another configuration."""
+        whole = self._secrets.get(value, set()) | (self._values.get(value, set()) if is_secret else set())
+        partly = {source for part in split_value(value) for source in (self._parts if is_secret else self._secrets).get(part, ())}
+        for label, sources in (("STILL CURRENT", whole - {entry}), ("PARTLY CURRENT", partly - {entry})):
+            if sources:
+                return f"{label}: {field}, as seen in {', '.join(sorted(sources))}"
+        return ""
 
 
 def find_seen_values(versions: t.Sequence[Version], seen: Seen) -> set[str] | None:
@@ -164,7 +219,7 @@ def _find_last_secrets(versions: t.Sequence[Version]) -> list[tuple[str, str]]:
     last: dict[tuple[str, frozenset[tuple[str, str]]], tuple[str, str]] = {}
     for version in versions:
         for field, value in (version.values or {}).items():
-            if value and (field in version.masked or SECRET_FIELD.search(field)):
+            if value and may_be_secret(field, version.masked):
                 last.setdefault((field, version.find_target(field)), (field, value))
     return list(last.values())
 

@@ -16,7 +16,7 @@ version_added: 0.4.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:
-  - Compares the versions that a principal has seen with the current values, on this server. It returns no value.
+  - Compares the versions that a principal has seen with the current values of all configurations, on this server. It returns no value.
   - Only the playbook C(exposure.yml) uses this module. It can change in any release.
 extends_documentation_fragment:
   - holdfast.sso._ssod
@@ -57,7 +57,7 @@ import json
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._exposure import PENDING_SUFFIX, Seen, judge_config
+from ansible_collections.holdfast.sso.plugins.module_utils._exposure import PENDING_SUFFIX, Seen, describe_copies, judge_config
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals, list_environment_readers
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
@@ -113,9 +113,11 @@ def describe_acts(api: SsodClient, summaries: t.Mapping[str, Fields]) -> t.Itera
         else:
             continue
         details.setdefault(key, []).append(f"  on {server}: {act['act']} {act['subject']}, {act['count']} in all, last at {format_time(act['last'])}")
+    judgements = {"/".join(key): judge_config(api, *key, seen[key[0]]) for key in details if key[1:]}
     for key, lines in sorted(details.items()):
-        yield f"{'/'.join(key)}: {judge_config(api, *key, seen[key[0]]) if key[1:] else 'COUNTS AS CURRENT, because it cannot be compared'}"
+        yield f"{'/'.join(key)}: {judgements['/'.join(key)].verdict if key[1:] else 'COUNTS AS CURRENT, because it cannot be compared'}"
         yield from lines
+    yield from describe_copies(api, judgements)
 
 
 def describe_missing_logs(api: SsodClient, params: Fields, summaries: t.Mapping[str, Fields], name: str) -> t.Iterator[str]:

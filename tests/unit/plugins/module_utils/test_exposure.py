@@ -11,7 +11,7 @@ import datetime
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._exposure import Seen, judge_config
+from ansible_collections.holdfast.sso.plugins.module_utils._exposure import Seen, SeenIndex, judge_config
 
 
 class Api:
@@ -37,6 +37,10 @@ class Api:
         return {"changes": changes} if path == ("changes",) else self.find(*path)
 
 
+def verdict_of(api: t.Any, application: str, name: str, seen: t.Mapping[str, Seen]) -> str:
+    return judge_config(api, application, name, seen).verdict
+
+
 @pytest.mark.parametrize(
     ("passwords", "seen", "verdict"),
     [
@@ -58,17 +62,17 @@ class Api:
     ],
 )
 def test_verdict(passwords: str, seen: Seen, verdict: str) -> None:
-    assert judge_config(Api(db=passwords), "billing", "db", {"db": seen}).partition(", b")[0] == verdict
+    assert verdict_of(Api(db=passwords), "billing", "db", {"db": seen}).partition(", b")[0] == verdict
 
 
 @pytest.mark.parametrize("pending", ["b", ""])
 def test_pending_value_that_was_read_counts_for_its_configuration(pending: str) -> None:
-    verdict = judge_config(Api(db="ab", db_next=pending), "billing", "db", {"db.next": Seen(150, 150), "db": Seen(160, 160)})
+    verdict = verdict_of(Api(db="ab", db_next=pending), "billing", "db", {"db.next": Seen(150, 150), "db": Seen(160, 160)})
     assert verdict.startswith("STILL CURRENT: password, user")
 
 
 def test_field_that_may_have_been_masked_later_counts_as_read() -> None:
-    assert judge_config(Api(db="a", has_new_fields=True), "billing", "db", {"db": Seen(150, 0)}) == "STILL CURRENT: password, user"
+    assert verdict_of(Api(db="a", has_new_fields=True), "billing", "db", {"db": Seen(150, 0)}) == "STILL CURRENT: password, user"
 
 
 @pytest.mark.parametrize(
@@ -85,7 +89,7 @@ def test_field_that_may_have_been_masked_later_counts_as_read() -> None:
     ],
 )
 def test_secret_inside_a_changed_value_is_found(read: str, current: str, is_shared: bool) -> None:
-    assert ("PARTLY CURRENT: password" in judge_config(Api(db=[read, current]), "billing", "db", {"db": Seen(150, 150)})) == is_shared
+    assert ("PARTLY CURRENT: password" in verdict_of(Api(db=[read, current]), "billing", "db", {"db": Seen(150, 150)})) == is_shared
 
 
 class FieldsApi(Api):
@@ -103,7 +107,7 @@ class FieldsApi(Api):
 
 
 def judge_first_version(versions: t.Sequence[t.Mapping[str, str]], *masked: str) -> str:
-    return judge_config(FieldsApi(versions, masked), "billing", "db", {"db": Seen(150, 150)})
+    return verdict_of(FieldsApi(versions, masked), "billing", "db", {"db": Seen(150, 150)})
 
 
 @pytest.mark.parametrize("is_account_masked", [False, True])
@@ -161,13 +165,34 @@ def test_account_inside_a_value_counts(form: str, account: str, may_be_valid: bo
     assert ("MAY STILL ACCEPT: dsn" in judge_first_version(versions, "dsn")) == may_be_valid
 
 
+@pytest.mark.parametrize(
+    ("value", "is_secret", "label"),
+    [
+        ("stolen", True, "STILL CURRENT"),
+        ("stolen", False, "STILL CURRENT"),
+        ("in-url", True, "STILL CURRENT"),
+        ("5432", True, "STILL CURRENT"),
+        ("5432", False, ""),
+        ("postgresql://bob:stolen@two/db", False, "PARTLY CURRENT"),
+        ('{"login": "stolen"}', True, "PARTLY CURRENT"),
+        ("never seen", True, ""),
+        ("", True, ""),
+    ],
+)
+def test_seen_secret_is_found_in_another_configuration(value: str, is_secret: bool, label: str) -> None:
+    versions = [{"password": "stolen", "port": "5432", "url": "amqp://ann:in-url@one", "token": ""}, {"password": "never seen"}]
+    index = SeenIndex({"billing/db": judge_config(FieldsApi(versions, ["password"]), "billing", "db", {"db": Seen(150, 150)})})
+    assert index.describe("reports/db", "field", value, is_secret) == (label and f"{label}: field, as seen in billing/db")
+    assert index.describe("billing/db", "field", value, is_secret) == ""
+
+
 def test_work_grows_linearly_with_the_versions() -> None:
     """The worst case: all versions were seen, and no two have the same account. The test counts the calls of functions."""
 
     def count_calls(count: int) -> int:
         api = FieldsApi([{"user": f"u{each}", "password": f"p{each}"} for each in range(count)], ["password"])
         with cProfile.Profile() as profile:
-            judge_config(api, "billing", "db", {"db": Seen(1e9, 1e9)})
+            verdict_of(api, "billing", "db", {"db": Seen(1e9, 1e9)})
         return sum(each.callcount for each in profile.getstats())
 
     assert count_calls(200) < 2.2 * count_calls(100)
