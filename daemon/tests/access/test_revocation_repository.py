@@ -14,7 +14,7 @@ from ssod.access.revocation_repository import CertificateRepository
 from ssod.db.database import Database
 from ssod.db.records import Certificate, Revocation
 from ssod.db.servers import ServerRepository
-from ssod.errors import LastCertificateOfServer
+from ssod.errors import InvalidValue, LastCertificateOfServer
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 LATER = NOW + timedelta(days=400)
@@ -135,3 +135,23 @@ def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: C
     assert outcomes == [None] * 6
     world.servers.remove("s1", NOW)
     assert world.revocations() == [("a", "1")]
+
+
+def test_new_key_of_a_client_revokes_only_its_own_earlier_keys(world: World) -> None:
+    old, renewed, new = (each._replace(name="web1") for each in (FIRST, RENEWED, REPLACED))
+    for certificate in (old, renewed, Certificate("web2", "c" * 64, "4", LATER)):
+        world.certificates.replace_client_key(certificate, NOW)
+    assert world.revocations() == []
+    for _repeated in range(2):
+        world.certificates.replace_client_key(new, NOW)
+    assert world.revocations() == [("a", "1"), ("a", "2")]
+    assert world.certificates.list_client_certificates("web1") == [new]
+
+
+def test_enrolled_server_is_no_client(world: World) -> None:
+    world.certificates.record(FIRST, NOW)
+    with pytest.raises(InvalidValue, match="s1 is an enrolled server"):
+        world.certificates.replace_client_key(REPLACED, NOW)
+    with pytest.raises(InvalidValue, match="s1 is an enrolled server"):
+        world.certificates.list_client_certificates("s1")
+    assert world.revocations() == []

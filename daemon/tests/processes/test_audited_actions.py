@@ -41,6 +41,7 @@ SEQUENCES: dict[str, list[Step]] = {
         ("enable SSO", "PUT", "/v1/sso", {"enabled": True}),
         ("revoke certificate", "PUT", REVOCATION, {"name": "job", "serial": "1f", "expires_at": "2100-01-01T00:00:00Z"}),
         ("restore certificate", "DELETE", REVOCATION, None),
+        ("replace client key", "PUT", "/v1/clients/web9", {"key": "b2" * 32, "serial": "1f", "expires_at": "2100-01-01T00:00:00Z"}),
     ],
     "servers": [
         ("selftest", "POST", "/v1/selftest", {}),

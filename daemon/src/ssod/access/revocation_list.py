@@ -33,8 +33,8 @@ class RevocationList:
         if revocation is not None:
             raise CertificateRevoked(
                 f"the certificate of {revocation.name} has been revoked since {format_timestamp(revocation.revoked_at)}",
-                next_step="a server gets a new certificate from add_server.yml. For a program or a person, delete its folder on the"
-                " control node, and run issue_certificate.yml. On a client, delete /etc/ssoctl/tls, and run site.yml",
+                next_step="a server gets a new certificate from add_server.yml. For a program or a person, run issue_certificate.yml."
+                " On a client, delete /etc/ssoctl/tls, and run site.yml",
             )
 
     def _merge_revocations(self) -> None:

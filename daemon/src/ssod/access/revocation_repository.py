@@ -1,4 +1,4 @@
-"""Records in the SSO database which certificates the enrolled servers have, and which certificates are revoked.
+"""Records in the SSO database which certificates the servers and the clients have, and which certificates are revoked.
 
 A revocation is for a public key. So it also applies to other certificates with this key, even to unknown ones. For this reason,
 it does not end when the revoked certificate expires.
@@ -17,7 +17,7 @@ from ssod.db.database import Repository
 from ssod.db.ledger import put_ledger_records
 from ssod.db.records import Certificate, Revocation
 from ssod.db.revocations import delete_expired_certificates, sign_revocations
-from ssod.errors import LastCertificateOfServer
+from ssod.errors import InvalidValue, LastCertificateOfServer
 
 _CERTIFICATE_COLUMNS = t.certificate.c
 
@@ -76,6 +76,27 @@ class CertificateRepository(Repository):
             sign_revocations(connection, _CERTIFICATE_COLUMNS.key == certificate.key)
             announce_changes(connection, Change("certificate", name=certificate.name))
 
+    def list_client_certificates(self, name: str) -> list[Certificate]:
+        """The recorded certificates of a client that are not revoked. Raises InvalidValue for the name of an enrolled server."""
+        with self._database.read_only_connection() as connection:
+            _refuse_server_name(connection, name)
+            rows = connection.execute(
+                select(t.certificate).filter_by(name=name, revoked_at=None).order_by(_CERTIFICATE_COLUMNS.key)
+            )
+            return [Certificate(row.name, row.key, row.serial, as_utc(row.expires_at)) for row in rows]
+
+    def replace_client_key(self, certificate: Certificate, now: datetime) -> None:
+        """Record the certificate of a client, and revoke its other keys. Raises InvalidValue for the name of an enrolled server."""
+        with self._database.transaction() as connection:
+            _refuse_server_name(connection, certificate.name)
+            if not _is_certificate_recorded(connection, certificate):
+                connection.execute(insert(t.certificate).values(certificate._asdict()))
+            is_earlier = (_CERTIFICATE_COLUMNS.name == certificate.name) & (_CERTIFICATE_COLUMNS.key != certificate.key)
+            revoke = update(t.certificate).where(is_earlier, _CERTIFICATE_COLUMNS.revoked_at.is_(None)).values(revoked_at=now)
+            if connection.execute(revoke).rowcount:
+                sign_revocations(connection, is_earlier)
+                announce_changes(connection, Change("certificate", name=certificate.name))
+
     def cancel_revocation(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
         """Cancel the revocation of a key, and store the records of that with their tags."""
         with self._database.transaction() as connection:
@@ -89,6 +110,11 @@ def _is_certificate_recorded(connection: Connection, certificate: Certificate) -
         _CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.serial == certificate.serial
     )
     return connection.execute(same).one_or_none() is not None
+
+
+def _refuse_server_name(connection: Connection, name: str) -> None:
+    if connection.execute(select(t.server.c.name).where(func.lower(t.server.c.name) == name)).first() is not None:
+        raise InvalidValue(f"{name} is an enrolled server, and no client", next_step="check the name, or run remove_server.yml")
 
 
 def _require_other_certificate(connection: Connection, name: str, key: str, now: datetime) -> None:

@@ -314,9 +314,18 @@ class ServerBody(RequestBody):
     may_become_master: bool = False
 
 
+CertificateSerial = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{1,40}$(?!\n)")]
+
+
 class RevocationBody(RequestBody):
     name: Name
-    serial: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{1,40}$(?!\n)")]
+    serial: CertificateSerial
+    expires_at: Annotated[datetime, msgspec.Meta(tz=True)]
+
+
+class ClientKeyBody(RequestBody):
+    key: Name
+    serial: CertificateSerial
     expires_at: Annotated[datetime, msgspec.Meta(tz=True)]
 
 

@@ -58,5 +58,19 @@ class Revocations(ApiAnswer, frozen=True, kw_only=True):
     revocations: list[Revocation]
 
 
+class KeyState(ApiAnswer, frozen=True, kw_only=True):
+    revoked: bool
+
+
+class ClientCertificate(ApiAnswer, frozen=True, kw_only=True):
+    key: Sha256Hex
+    serial: str
+    expires_at: Time
+
+
+class Client(ApiAnswer, frozen=True, kw_only=True):
+    certificates: list[ClientCertificate]
+
+
 class ServerRemoved(ApiAnswer, frozen=True, kw_only=True):
     revoked: list[Revocation] = []
