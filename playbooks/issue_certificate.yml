@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.issue_certificate -i INVENTORY -e sso_program=NAME [-e sso_program_request=FILE]
 # Issues a certificate for a program on another host, or renews it (docs/operations/certificates.md). NAME is a DNS name, such as
-# billing.example.com. The playbook runs only on this control node, and connects to no host.
+# billing.example.com. The playbook logs in to no host. Before it keeps a key, it asks a server's API whether that key is revoked.
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml
   vars:

@@ -15,13 +15,16 @@ import tomllib
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible_collections.holdfast.sso.plugins.filter.as_list import as_list
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import split_address
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
+from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.revocation import is_key_revoked
 from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Address, list_endpoints
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
@@ -66,7 +69,7 @@ class ActionModule(ControlNodeAction):
             raise ControlNodeFileError(f"{name}: {error}") from None
 
     def _issue_certificate(self, name: str, stem: str, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
-        """Write the files that are missing, outdated or about to expire. The key stays the same."""
+        """Write the files that are missing, outdated or about to expire. The key stays the same, unless it is revoked."""
         now = datetime.datetime.now(datetime.UTC)
         key_file, certificate_file, ca_file = (f"{options['directory']}/{each}" for each in ("client.key", "client.pem", "ca.pem"))
         authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
@@ -81,6 +84,12 @@ class ActionModule(ControlNodeAction):
         if current is None or ca.certificate_needs_renewal(current, authority.certificate, request, spec, options["renew_days"], now):
             current = ca.issue_certificate(authority, request, spec, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
+        is_revoked, unchecked = (False, "") if new_key else self._ask_servers(certificate_key_hash(current), authority, spec, trusted)
+        if is_revoked and options["request"]:
+            raise ca.CaError(f"the key of {options['request']} is revoked: make a new key and a new signing request")
+        if is_revoked:
+            new_key = ca.generate_private_key_pem()
+            current = ca.issue_certificate(authority, ca.create_csr(new_key), spec, now)
         contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
         config_file = f"{options['directory']}/client.toml"
         present = files.read(config_file).decode(errors="replace") if os.path.exists(config_file) else CONFIG_HEADER
@@ -104,8 +113,19 @@ class ActionModule(ControlNodeAction):
             "principal": f"certificate:{name}",
             "expires_on": f"{certificate_expiry(current):%Y-%m-%d}",
             "encrypted": not options["request"] and (files.has_password if new_key else files.is_encrypted(key_file)),
+            "replaces_revoked_key": is_revoked,
+            "unchecked": unchecked,
             **({"warnings": [warning]} if warning else {}),
         }
+
+    def _ask_servers(self, key: str, authority: ca.CertificateAuthority, spec: ca.CertificateSpec, trusted: bytes) -> tuple[bool, str]:
+        """Whether the key is revoked, and why no server could tell. An outage must not keep a certificate from being renewed."""
+        try:
+            servers = self._templar.template(self._task_vars["sso_lookup_servers"]) if "sso_lookup_servers" in self._task_vars else ()
+            endpoints = list_endpoints(as_list(servers), self._task_vars.get("groups", {}), self._task_vars["hostvars"])
+            return is_key_revoked(key, endpoints, authority, spec, trusted), ""
+        except SsodError as error:
+            return False, error.full_message()
 
     def _render_client_config(self, present: t.Sequence[Address]) -> str:
         """Like a lookup, ssoctl tries both addresses of each server. The paths are relative, so the folder can move."""

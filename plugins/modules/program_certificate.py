@@ -92,6 +92,16 @@ expires_on:
   description: The day on which the certificate expires, such as C(2028-01-25).
   returned: success
   type: str
+replaces_revoked_key:
+  description: Whether the program gets a new key, because a server refuses its earlier one.
+  returned: success
+  type: bool
+  version_added: 0.6.0
+unchecked:
+  description: Why no server could tell whether the key is revoked. Empty if one could, or if the key is new.
+  returned: success
+  type: str
+  version_added: 0.6.0
 encrypted:
   description: Whether C(client.key) is encrypted with ansible-vault.
   returned: success

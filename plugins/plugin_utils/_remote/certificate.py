@@ -43,6 +43,11 @@ def load_tls_context(paths: CertificateFiles, files: ControlNodeFiles) -> ssl.SS
         certificate, key, ca = map(files.read, paths)
     except ControlNodeFileError as error:
         raise SsodError("no-certificate", f"the certificate for lookups cannot be loaded: {error}") from None
+    return make_tls_context(certificate, key, ca, paths)
+
+
+def make_tls_context(certificate: bytes, key: bytes, ca: bytes, paths: CertificateFiles) -> ssl.SSLContext:
+    """`paths` are only for the messages. Raises SsodError."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # ca.pem may have an intermediate CA without its root
     try:

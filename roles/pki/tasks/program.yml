@@ -1,5 +1,5 @@
 ---
-# Runs only on the control node, and connects to no host.
+# Runs only on the control node, and logs in to no host.
 - name: Refuse to issue a certificate without the environment's CA
   holdfast.sso.refuse:
     reasons: >-
@@ -24,7 +24,10 @@
   holdfast.sso._report:
     msg: "{{ _sso_program_before + __sso_program.files + _sso_program_after }}"
   vars:
-    _sso_program_before: ["{{ sso_program | lower }} has a certificate until {{ __sso_program.expires_on }}. Copy these files to its host:"]
+    _sso_program_before: >-
+      {{ (['its earlier key is revoked, so it has a new one'] if __sso_program.replaces_revoked_key else [])
+         + (['NOT KNOWN whether its key is revoked: ' ~ __sso_program.unchecked] if __sso_program.unchecked else [])
+         + [sso_program | lower ~ ' has a certificate until ' ~ __sso_program.expires_on ~ '. Copy these files to its host:'] }}
     _sso_program_after: >-
       {{ (['client.key is encrypted. To read it: ansible-vault decrypt --output - ' ~ __sso_program.files[0]] if __sso_program.encrypted else [])
          + ['next: give the program access to an application, on any SSO server: ssoctl application users APP --add ' ~ __sso_program.principal,

@@ -9,6 +9,7 @@ from __future__ import annotations
 import datetime
 import functools
 import pathlib
+import socket
 import subprocess
 import sys
 import tomllib
@@ -62,6 +63,7 @@ class Issuer:
     def run(self, program: str = "billing.example.com", check: bool = False, **options: t.Any) -> dict[str, t.Any]:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
         action._task, action._task_vars = types.SimpleNamespace(check_mode=check), self.variables
+        action._templar = types.SimpleNamespace(template=lambda value: value)
         needed = {"program": program, "servers": list(HOSTS), "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
         return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
 
@@ -160,9 +162,24 @@ def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer
             issuer.run(request=str(file))
 
 
-def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer) -> None:
+@pytest.fixture
+def closed_port() -> t.Iterator[str]:
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
+def test_a_certificate_is_renewed_during_an_outage_and_is_not_called_valid(issuer: Issuer, closed_port: str) -> None:
+    issuer.variables["sso_lookup_servers"] = [closed_port]
+    assert issuer.run()["unchecked"] == ""
+    renewed = issuer.run(renew_days=91)
+    assert renewed["changed"] and f"{closed_port}: Connection refused" in renewed["unchecked"]
+
+
+def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer, closed_port: str) -> None:
     def addresses(**hostvars: dict[str, str]) -> list[str]:
         issuer.variables = {"hostvars": HOSTS | hostvars, "groups": {"all": list(hostvars), "sso_servers": list(hostvars)}}
+        issuer.variables["sso_lookup_servers"] = [closed_port]
         issuer.run()
         assert not issuer.run()["changed"]
         return [each["address"] for each in tomllib.loads(issuer.content()["client.toml"].decode())["servers"]]

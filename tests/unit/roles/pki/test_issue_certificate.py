@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime
 import pathlib
+import socket
 import subprocess
 import sys
 import tomllib
@@ -40,5 +41,9 @@ def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Pat
     assert len(secret) == 6
     assert [line for line in secret if line in done.stdout + done.stderr] == []
     files[3].write_text("# my own")
-    assert subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, check=False).returncode == 0
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        options += ["-e", f"sso_lookup_servers=127.0.0.1:{closed.getsockname()[1]}"]
+        done = subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 0 and "NOT KNOWN whether its key is revoked" in " ".join(done.stdout.split())
     assert files[3].read_text() == "# my own"
