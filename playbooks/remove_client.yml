@@ -1,6 +1,6 @@
 ---
 # ansible-playbook holdfast.sso.remove_client -i INVENTORY -e sso_removed_client=HOST
-# All servers that have the database refuse the certificates of HOST at once.
+# All servers that have the database refuse the certificates of HOST at once, and no application or role keeps its name.
 # If HOST answers, its delivery service is removed. It keeps the files that it has.
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml

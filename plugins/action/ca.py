@@ -14,11 +14,7 @@ import pathlib
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
-    certificate_expiry,
-    certificate_key_hash,
-    load_certificates,
-)
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
@@ -26,7 +22,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history, kept_names
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, read_client_copies
 
 HOST_FILES = ("server.pem", "ca.pem", "server.key", ca_history.FILE_NAME)
 
@@ -99,11 +95,12 @@ class ActionModule(ControlNodeAction):
             return {"complete": False, "dropped_names": dropped_names}
         is_due = ca.certificate_needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
-        is_due, old_keys = is_due and not keeps_certificate, []
+        is_due, extra = is_due and not keeps_certificate, {}
         if is_due and request and not self._task.check_mode:
             issued = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
             _refuse_revoked_key(files, stem, issued, current, f"{directory}/server.key on {options['host']}")
-            old_keys = _old_key_warnings(stem, issued, options["host"], now) if options["for_client"] else []
+            if options["for_client"]:
+                extra = _describe_key_change(options["pki_dir"], options["host"], current, issued)
             _record_issued(files, stem, issued)
             current = issued
         certificate = ca.certificate_to_pem(current) if current else ""
@@ -114,8 +111,9 @@ class ActionModule(ControlNodeAction):
         is_complete = not (is_due or install)
         if not is_complete and not request:
             return {"complete": False, "dropped_names": dropped_names}
-        warnings = [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem), *old_keys) if each]
-        return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": warnings} if warnings else {})}
+        if warnings := [each for each in (ca.ca_expiry_warning(authority, options["days"], now), is_due and _lost_copy_warning(stem)) if each]:
+            extra["warnings"] = warnings
+        return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **extra}
 
     def _revoke(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones, and all others that were issued for their keys."""
@@ -164,18 +162,11 @@ def _record_issued(files: ControlNodeFiles, stem: str, certificate: t.Any) -> No
     files.write_public(str(path), ca.certificate_to_pem(certificate).encode())
 
 
-def _old_key_warnings(stem: str, new: t.Any, host: str, now: datetime.datetime) -> list[str]:
-    """A rebuilt host has a new key. Its rights go by its name, so the old machine has them too."""
-    directory, key = _issued_directory(stem), certificate_key_hash(new)
-    if any(directory.glob(f"{key}-*.pem")):
-        return []
-    own = {path: each for path, each in read_issued(directory.parent).items() if ca.is_client_only(each) and ca.has_dns_name(each, host)}
-    paths = {certificate_key_hash(each): path for path, each in own.items() if certificate_expiry(each) > now}
-    return [
-        f"{host} has a new key. The certificate of its old machine still works, unless you have revoked it. To revoke only that one, run"
-        f" `ssoctl servers revoke --yes -` on an SSO server, with the file {path} as its input"
-        for path in paths.values()
-    ]
+def _describe_key_change(pki_dir: str, host: str, before: t.Any, after: t.Any) -> dict[str, t.Any]:
+    """The `key_change` of a client, unless it keeps its key. Rights go by the name, so the servers must refuse the earlier keys."""
+    if before is not None and certificate_key_hash(before) == certificate_key_hash(after):
+        return {}
+    return {"key_change": {"new": identify_certificate(after), "known": [identify_certificate(each) for each in read_client_copies(pki_dir, host)]}}
 
 
 def _lost_copy_warning(stem: str) -> str:

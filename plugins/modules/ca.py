@@ -145,6 +145,11 @@ key:
   description: The path of the new CA's private key.
   returned: when a CA was made
   type: str
+key_change:
+  description: The C(new) certificate of a client, and the C(known) ones that it has had before.
+  returned: for O(act=issue), if a client gets a certificate for another key than its present one
+  type: dict
+  version_added: 0.6.0
 install:
   description: The files that must be copied to the host, each with C(name) and C(content).
   returned: for O(act=issue) if RV(complete) is true or O(request) is given

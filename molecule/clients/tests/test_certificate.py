@@ -1,8 +1,9 @@
-"""What the certificate of a client gets: before and after a new CA, and after its removal."""
+"""What the certificate of a client gets: before and after a new CA, after a rebuild, and after its removal."""
 
 from __future__ import annotations
 
 import shutil
+import ssl
 from pathlib import Path
 
 import pytest
@@ -13,8 +14,8 @@ from support.waiting import wait_for
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 
 
-def http_status(env: Environment, host: str, server: str, path: str) -> str:
-    files = "--cacert /etc/ssoctl/tls/ca.pem --cert /etc/ssoctl/tls/server.pem --key /etc/ssoctl/tls/server.key"
+def http_status(env: Environment, host: str, server: str, path: str, tls: str = "/etc/ssoctl/tls") -> str:
+    files = f"--cacert {tls}/ca.pem --cert {tls}/server.pem --key {tls}/server.key"
     return env.ssh(host, f"curl --silent {files} --output /dev/null --write-out '%{{http_code}}' https://{env.address(server)}:7443/v1/{path}")
 
 
@@ -42,11 +43,31 @@ def test_new_ca_reaches_the_clients_and_one_that_was_off_catches_up(env: Environ
     clients.wait_until_used()
 
 
+def test_old_machine_of_a_rebuilt_client_gets_nothing(env: Environment, clients: Billing) -> None:
+    """The folder has no copy of the old certificate, and the first server does not answer."""
+    for copy in (env.state / "control/pki/issued").glob("*.pem"):
+        if b"client web1" in ssl.PEM_cert_to_DER_cert(copy.read_text()):
+            copy.unlink()
+    env.ssh("web1", "mv /etc/ssoctl/tls /etc/ssoctl/old")
+    env.ssh("m1", "systemctl stop ssod")
+    try:
+        env.run_playbook("site", "--limit", "web1")
+    finally:
+        env.ssh("m1", "systemctl start ssod")
+    env.wait_until_healthy()
+    for server in env.servers:
+        assert [http_status(env, "web1", server, "applications/billing/config/db", f"/etc/ssoctl/{each}") for each in ("old", "tls")] == ["403", "200"]
+    env.ssh("web1", "rm -r /etc/ssoctl/old")
+    clients.change_password()
+    clients.wait_until_used()
+
+
 def test_removed_client_gets_nothing_and_keeps_its_files(env: Environment, clients: Billing) -> None:
     assert "check the name" in env.run_failing_playbook("remove_client", "-e", "sso_removed_client=web9").text
     env.run_playbook("remove_client", "-e", "sso_removed_client=web1", "--check")
     assert http_status(env, "web1", "m1", "applications/billing/config/db") == "200"
-    env.run_playbook("remove_client", "-e", "sso_removed_client=web1")
+    assert "taken out of: application billing" in env.run_playbook("remove_client", "-e", "sso_removed_client=web1").text
+    assert env.api("m1", "GET", "/v1/applications/billing")["users"] == ["certificate:web2"]
     assert [http_status(env, "web1", server, "applications/billing/config/db") for server in env.servers] == ["403", "403"]
     assert not env.host("web1").file("/etc/systemd/system/holdfast-deliver.service").exists
     assert clients.served_by_nginx("web1") == clients.password
@@ -69,5 +90,7 @@ def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env:
 def test_removed_client_can_be_added_again(env: Environment, clients: Billing) -> None:
     for host in ("web1", "web2"):
         env.ssh(host, "rm -r /etc/ssoctl/tls")
-    assert "web1 has a new key. The certificate of its old machine still works" in env.run_playbook("site", "--limit", "web").text
+    assert env.api("m1", "GET", "/v1/applications/billing")["users"] == []
+    clients.allow("web1", "web2")
+    env.run_playbook("site", "--limit", "web")
     clients.wait_until_used()

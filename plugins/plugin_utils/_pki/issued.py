@@ -10,7 +10,8 @@ import contextlib
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def load_first(pem: bytes) -> list[t.Any]:
@@ -28,3 +29,14 @@ def program_copy(pki_dir: str, name: str) -> pathlib.Path:
 def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
     """Return the certificates that were issued to hosts, by the path of their copy."""
     return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}
+
+
+def read_client_copies(pki_dir: str | pathlib.Path, name: str) -> list[t.Any]:
+    """Return the certificates that this host has got as a client."""
+    return [each for each in read_issued(pki_dir).values() if ca.is_client_only(each) and ca.has_dns_name(each, name)]
+
+
+def identify_certificate(certificate: t.Any) -> dict[str, str]:
+    """Return what ssod needs to record or to revoke a certificate."""
+    expires_at = f"{certificate_expiry(certificate):%Y-%m-%dT%H:%M:%SZ}"
+    return {"key": certificate_key_hash(certificate), "serial": f"{certificate.serial_number:x}", "expires_at": expires_at}

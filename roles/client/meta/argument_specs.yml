@@ -69,7 +69,7 @@ argument_specs:
         type: str
         default: root
   remove:
-    short_description: Revoke the certificates of a client
+    short_description: Revoke the certificates of a client, and take its name out of all applications and roles
     description: Runs on the SSO servers. C(remove_client.yml) then stops the deliveries on the client.
     options:
       <<: *options

@@ -18,18 +18,3 @@
     _sso_pki_dir: "{{ _sso_client_directories.pki }}"
     sso_certificate_directory: /etc/ssoctl/tls
     sso_certificate_group: "{{ sso_client_group }}"
-
-# A colleague whose folder lacks the copy of this certificate must be able to revoke it, even if this host is stolen.
-- name: Keep a copy of a new certificate on the servers
-  ansible.builtin.command:
-    argv: [/bin/sh, -c, 'test -d /etc/ssod && mkdir -p "${1%/*}" && cat >>"$1"', sh, "{{ _sso_client_copies }}/{{ inventory_hostname | lower }}.pem"]
-    stdin: "{{ __sso_signed.certificate }}"
-    expand_argument_vars: false
-  become: true
-  delegate_to: "{{ item }}"
-  loop: "{{ '_client.removal.choose_copy_keepers' | holdfast.sso._decide(groups=groups) }}"
-  changed_when: true
-  failed_when: false  # the control node has a copy too
-  ignore_errors: true  # noqa: ignore-errors  # otherwise a dead server would end the play
-  ignore_unreachable: true
-  when: __sso_signed | default({}) is changed and not ansible_check_mode

@@ -4,9 +4,7 @@
   holdfast.sso.refuse:
     reasons: []
     warnings:
-      - >-
-        {{ inventory_hostname }} does not answer, so its service was not removed. The servers refuse every key of it that they or this folder know.
-        If a colleague may have given it another key, get their folder, and run this again
+      - "{{ inventory_hostname }} does not answer, so its service was not removed. The servers give it nothing"
   when: not _sso_client_answers
 
 - name: Stop the deliveries

@@ -12,7 +12,6 @@ _sso_client_tls: /etc/ssoctl/tls
 
 _sso_client_is_server: "{{ 'sso_servers' in group_names }}"
 _sso_client_principal: "{{ sso_principal if ':' in sso_principal | string else 'certificate:' ~ sso_principal }}"
-_sso_client_copies: /etc/ssod/clients
 _sso_client_directories: >-
   {{ '_client.checks.find_directories' | holdfast.sso._decide(
        name=inventory_hostname, servers=groups['sso_servers'] | default([]), hostvars=hostvars,

@@ -55,6 +55,11 @@
           {{ '_pki.kept_names.collect_names_in_use' | holdfast.sso._decide(
                dropped=__sso_signed.dropped_names | default([]), results=__sso_names_in_use.results | default([])) }}
 
+    # This comes first, so that the next run repeats it after an interruption.
+    - name: Make the new key of a client its only valid one
+      ansible.builtin.include_tasks: client_key.yml
+      when: __sso_signed.key_change is defined
+
     - name: Install the certificate and the CA
       ansible.builtin.copy:
         content: "{{ item.content }}"

@@ -123,6 +123,19 @@ def test_only_ssod_gets_the_mark_and_an_older_certificate_is_replaced(tmp_path: 
     assert [each.value for each in client.subject] == ["client s1"] and ca.is_client_only(client)
 
 
+def test_only_a_new_key_of_a_client_is_a_key_change_until_the_host_has_its_certificate(tmp_path: pathlib.Path) -> None:
+    authority, first, second = ca.generate_private_key_pem(), signing_request(), signing_request()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(authority)
+    assert "key_change" not in issue(tmp_path, "")
+    old = issue(tmp_path, "", request=first, for_client=True)
+    host_files = f"== 644 root root /etc/ssod/tls/server.pem\n{old['certificate']}"
+    for _interrupted in range(2):
+        assert old["key_change"]["new"] in issue(tmp_path, host_files, request=second, for_client=True)["key_change"]["known"]
+    renewed = issue(tmp_path, host_files, request=first, for_client=True, renew_days=31)
+    assert renewed["changed"] and "key_change" not in renewed
+
+
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
     key = ca.generate_private_key_pem()
     (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))

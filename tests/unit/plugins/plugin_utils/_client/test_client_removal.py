@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime
 import pathlib
+import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import Removal, find_former_certificates, plan_removal
@@ -27,12 +28,12 @@ def test_keys_come_from_the_control_node_and_from_the_host(tmp_path: pathlib.Pat
     for number, pem in enumerate([pems[0], *pems[2:], "damaged"]):
         (tmp_path / f"issued/{number}.pem").write_text(pem, encoding="utf-8")
 
-    def plan(name: str, on_host: str) -> dict[str, list[str]]:
-        return plan_removal(Removal(name, {"sso_servers": ["m1"]}, str(tmp_path), f"== 644 root root /tls/server.pem\n{on_host}", "m1", [keys[0]]))
+    def plan(name: str, on_host: str) -> dict[str, list[t.Any]]:
+        return plan_removal(Removal(name, {"sso_servers": ["m1"]}, str(tmp_path), f"== 644 root root /tls/server.pem\n{on_host}", "m1"))
 
-    assert plan("web1", pems[1]) == {"errors": [], "all_keys": keys[:2], "to_revoke": {keys[1]: pems[1]}}
-    assert plan("web1", pems[2])["all_keys"] == keys[:1]
-    assert "check the name" in plan("web9", "")["errors"][0]
+    assert [each["key"] for each in plan("web1", pems[1])["known"]] == keys[:2]
+    assert [each["key"] for each in plan("web1", pems[2])["known"]] == keys[:1]
+    assert plan("web9", "") == {"errors": [], "known": []}
     assert "remove_server.yml" in plan("m1", "")["errors"][0]
     removed = [{"name": "web1", "revoked": [{"key": keys[0]}]}, {"name": "web2", "revoked": []}]
     assert find_former_certificates(removed=removed, pki_dir=str(tmp_path)) == {keys[2]: pems[2]}
