@@ -73,8 +73,3 @@
 
 - name: Name the files that this run has changed
   ansible.builtin.import_playbook: guard/changed_files.yml
-
-- name: Fail if the wait for a unit has timed out
-  ansible.builtin.import_playbook: guard/unsettled_units.yml
-  vars:
-    _sso_removed_host: "{{ sso_new_server }}"

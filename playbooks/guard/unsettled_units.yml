@@ -1,5 +1,5 @@
 ---
-# The last play of each playbook that removes the delivery service of a host. It connects to no host.
+# The last play of each playbook that removes a host. It connects to no host.
 - name: Fail if the wait for a unit has timed out
   hosts: sso_servers
   strategy: linear
@@ -10,9 +10,9 @@
   tasks:
     - name: Fail if the wait for a unit has timed out
       holdfast.sso.refuse:
-        heading: every step is done, but a unit may not work
+        heading: the host is removed, but its delivery service stays
         reasons: >-
-          {{ _sso_removed_host }}: a unit has not worked with its newest files within two minutes. If it fails, the old files do not come back.
-          Next: check the units there
+          {{ _sso_removed_host }}: a unit has not worked with its newest files within two minutes, and only the service can bring the old files back.
+          It gets no more values. Next: run this again when the unit works, or after you have stopped the unit
       run_once: true
       when: hostvars[_sso_removed_host].__sso_client_watch.stdout | default('') is truthy

@@ -10,28 +10,25 @@
     echo unfinished
   register: __sso_client_watch
   changed_when: false
+  check_mode: false
 
-# The other steps must go on. playbooks/guard/unsettled_units.yml fails the run after them.
-- name: Warn of a change that is still not finished
-  holdfast.sso.refuse:
-    reasons: []
-    warnings:
-      - "{{ inventory_hostname }}: a unit has not yet worked with its newest files. If it fails, the old files do not come back. Next: check its units"
-  when: __sso_client_watch.stdout | default('') is truthy
+# Otherwise, the service stays. The other steps must go on, so playbooks/guard/unsettled_units.yml fails the run after them.
+- name: Remove the service if its change has ended
+  when: __sso_client_watch.stdout is falsy
+  block:
+    - name: Stop the service, and disable it
+      ansible.builtin.systemd_service:
+        name: "{{ _sso_client_service }}"
+        state: stopped
+        enabled: false
 
-- name: Stop the service, and disable it
-  ansible.builtin.systemd_service:
-    name: "{{ _sso_client_service }}"
-    state: stopped
-    enabled: false
+    # The unit is last, because it tells the next run that something is left.
+    - name: Remove the list of deliveries, their state and the unit
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop: "{{ [_sso_client_plan_file, _sso_client_state, _sso_client_runtime, _sso_client_metrics, _sso_client_unit] | select }}"
 
-# The unit is last, because it tells the next run that something is left.
-- name: Remove the list of deliveries, their state and the unit
-  ansible.builtin.file:
-    path: "{{ item }}"
-    state: absent
-  loop: "{{ [_sso_client_plan_file, _sso_client_state, _sso_client_runtime, _sso_client_metrics, _sso_client_unit] | select }}"
-
-- name: Make systemd forget the unit
-  ansible.builtin.systemd_service:
-    daemon_reload: true
+    - name: Make systemd forget the unit
+      ansible.builtin.systemd_service:
+        daemon_reload: true

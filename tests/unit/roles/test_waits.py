@@ -48,8 +48,8 @@ def test_write_fails_if_its_wait_for_the_standby_is_cancelled(file: str, stderr:
     assert "lc_messages=C" in templar.template(task["environment"]["PGOPTIONS"])
 
 
-@pytest.mark.parametrize("playbook", ["remove_client", "remove_server", "add_server"])
-def test_playbook_that_removes_deliveries_ends_with_the_check_of_their_units(playbook: str) -> None:
+@pytest.mark.parametrize("playbook", ["remove_client", "remove_server"])
+def test_playbook_that_removes_a_host_ends_with_the_check_of_its_units(playbook: str) -> None:
     plays = parse_yaml((ROLES.parent / f"playbooks/{playbook}.yml").read_text(encoding="utf-8"))
     assert plays[-1]["ansible.builtin.import_playbook"] == "guard/unsettled_units.yml"
 
@@ -62,3 +62,11 @@ def test_removal_fails_if_its_wait_for_a_unit_has_timed_out(hostvars: dict[str, 
     loader = DataLoader()
     (play,) = loader.load_from_file(str(ROLES.parent / "playbooks/guard/unsettled_units.yml"), trusted_as_template=True)
     assert Templar(loader, {"hostvars": hostvars, "_sso_removed_host": "web1"}).evaluate_conditional(play["tasks"][0]["when"]) == fails
+
+
+@pytest.mark.parametrize(("printed", "is_removed"), [("unfinished", False), ("", True)])
+def test_delivery_service_stays_until_its_change_has_ended(printed: str, is_removed: bool) -> None:
+    loader = DataLoader()
+    wait, *steps = loader.load_from_file(str(ROLES / "client/tasks/remove_service.yml"), trusted_as_template=True)
+    templar = Templar(loader, {wait["register"]: {"stdout": printed}})
+    assert {templar.evaluate_conditional(each.get("when", True)) for each in steps} == {is_removed}
