@@ -52,6 +52,12 @@ def test_client_keeps_an_address_that_works(env: Environment, billing: Billing) 
     assert run.changes == []
 
 
+def test_address_from_a_fact_is_refused_with_its_cause(env: Environment, billing: Billing) -> None:
+    run = run_refused_site_with(env, "m2", limit="web2", sso_address="{{ ansible_facts.default_ipv4.address }}:7443")
+    assert "the address of the server m2 needs a fact" in run.text
+    assert run.changes == []
+
+
 def test_client_whose_sudo_fails_stops_no_other_host(env: Environment, billing: Billing) -> None:
     env.ssh("web2", "echo 'admin ALL=(ALL) !ALL' >/etc/sudoers.d/zz-refuse")
     try:

@@ -9,6 +9,7 @@
 import hashlib
 import typing as t
 
+from ansible.errors import AnsibleActionFail, AnsibleUndefinedVariable
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import abbreviate_names
 
@@ -30,5 +31,11 @@ def describe_old_lists(*, clients: t.Sequence[str], check_mode: bool) -> str:
 
 
 def _address_of(server: str, variables: t.Mapping[str, t.Any]) -> str:
-    """As in the role server, whose defaults are not in `hostvars`."""
-    return str(variables.get("sso_address") or host_port(str(variables.get("ansible_host", server)), int(variables.get("sso_port", DEFAULT_PORT))))
+    """As in the role server, whose defaults are not in `hostvars`. Raises AnsibleActionFail."""
+    try:
+        return str(variables.get("sso_address") or host_port(str(variables.get("ansible_host", server)), int(variables.get("sso_port", DEFAULT_PORT))))
+    except AnsibleUndefinedVariable as error:
+        raise AnsibleActionFail(
+            f"the address of the server {server} needs a fact or a variable that this run does not have ({error.message})."
+            " Next: write its sso_address into the inventory, or switch Ansible's fact cache on"
+        ) from None
