@@ -29,6 +29,8 @@ DROPINS, CREDENTIALS = f"{UNITS_DIRECTORY}/*.d/holdfast-credentials*.conf", f"{C
 
 REAL_SETUP_PATHS = (CONFIG_FILE, "/etc/ssoctl/tls", "/etc/ssod")
 
+# How long a run waits for units. Afterwards, the service goes on watching them (seconds).
+UNIT_SECONDS = 120
 # The file is right in these states, although its unit may still use the old one.
 DELIVERED_STATES = ("current", "pending", "unit-failed")
 
@@ -41,6 +43,7 @@ class Request(t.NamedTuple):
     plan       the result of `plan_deliveries`. If it is empty, the service is removed
     names      the deliveries that the task waits for
     fallback   the plan with the earlier deliveries. It comes back if one of those in `changed` fails
+    unit_seconds  how long the run waits until the units have worked with the deliveries in `changed`
     units_down those that an earlier change has left down, so that this one is not to blame for them
     """
 
@@ -51,7 +54,7 @@ class Request(t.NamedTuple):
     names: t.Sequence[str]
     fallback: t.Mapping[str, t.Any]
     changed: t.Sequence[str]
-    waits_for_units: bool
+    unit_seconds: int
     units_down: t.Sequence[str] = ()
 
 

@@ -72,10 +72,9 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"
-# How long a task waits for the tasks of other runs, for its files, and for their units (seconds).
+# How long a task waits for the tasks of other runs, and for its files (seconds).
 LOCK_SECONDS = 600
 DELIVERY_SECONDS = 60
-UNIT_SECONDS = 120
 
 
 def read_text(path: str) -> str:
@@ -155,10 +154,10 @@ class Host:
         if self.write(deliveries.CONFIG_FILE, config):
             self._run("systemctl", "try-restart", deliveries.SERVICE)
 
-    def wait_for_units(self, status: str, names: t.Collection[str]) -> str:
-        """Wait up to UNIT_SECONDS until none of these deliveries is pending, and return the last status."""
+    def wait_for_units(self, status: str, names: t.Collection[str], seconds: int = deliveries.UNIT_SECONDS) -> str:
+        """Wait up to `seconds` until none of these deliveries is pending, and return the last status."""
         if deliveries.list_pending(status, names):
-            for _attempt in poll(UNIT_SECONDS, 2):  # the service announces no change, and each poll starts ssoctl
+            for _attempt in poll(seconds, 2):  # the service announces no change, and each poll starts ssoctl
                 if not deliveries.list_pending(status := self.read_status(DELIVERY_SECONDS), names):
                     break
         return status
@@ -183,7 +182,7 @@ class Host:
         The task has failed already, so a unit that does not start changes nothing about its result.
         """
         self._run("systemctl", "reset-failed", "--", *units)
-        self._run("timeout", str(UNIT_SECONDS), "systemctl", "start", "--", *units)
+        self._run("timeout", str(deliveries.UNIT_SECONDS), "systemctl", "start", "--", *units)
 
     def remove_service(self) -> None:
         """Stop the delivery service, and remove its own files and the credentials.
@@ -208,9 +207,8 @@ def try_plan(host: Host, request: deliveries.Request) -> tuple[str, list[str], l
         status = host.run_service(request.plan, request.names)
     except (OSError, SsodError) as error:
         return "", [str(error)], []
-    # The fallback would drop a restart that is still to come.
-    if request.waits_for_units or deliveries.delivery_errors(status, request.changed):
-        status = host.wait_for_units(status, request.changed)
+    # Also wait after an error, because the fallback would drop a restart that is still to come.
+    status = host.wait_for_units(status, request.changed, request.unit_seconds)
     # A unit that is still starting stays with the service, which can revert it.
     failed = [each for each in deliveries.list_broken(status, request) if each["state"] == "unit-failed"]
     errors = [*deliveries.delivery_errors(status, request.changed), *(f"{each['name']}: {each['detail']}" for each in failed)]

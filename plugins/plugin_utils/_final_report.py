@@ -8,6 +8,7 @@
 
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import parse_status
 from ansible_collections.holdfast.sso.plugins.plugin_utils._attention import find_concerns
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.report import report_lines
 from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.inventory import Groups
@@ -32,5 +33,13 @@ def make_report(
     text = "\n\n".join(part.strip() for part in parts if part) or "there is nothing to report about the hosts of this run"
     if is_site and (errors := recorded("_sso_failover_errors")):
         return {"text": text, "errors": errors, "heading": "the hosts are configured, but not every member could take over"}
+    if is_site and (errors := [f"{name}: {each}" for name in remaining for each in _list_units_down(variables[name])]):
+        return {"text": text, "errors": errors, "heading": "the hosts are configured, but units that worked before a delivery do not work now"}
     concerns = find_concerns(groups=groups, remaining=remaining, hostvars=hostvars) if is_strict else []
     return {"text": text, "errors": concerns, "heading": "the environment needs attention, and sso_strict is set"}
+
+
+def _list_units_down(variables: t.Mapping[str, t.Any]) -> list[str]:
+    """Describe each delivery of a host whose change has left a unit down. A unit that had failed before the change does not count."""
+    status = parse_status(variables.get("__sso_client_deliveries", {}).get("status", "")) or {}
+    return [f"{each['name']}: {each['detail']}" for each in status.get("deliveries", ()) if each["state"] == "unit-failed" and each.get("units_down")]

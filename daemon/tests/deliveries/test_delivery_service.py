@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Generator
 
 import pytest
-from delivery_host import World
+from delivery_host import UNIT, World
 from delivery_world import Settings
+from msgspec.structs import replace
 
 from ssod.client.rank import Position
 from ssod.deliveries import jobs
-from ssod.deliveries.plan import Delivery, Plan
+from ssod.deliveries.plan import Delivery, Plan, UnitAction
 from ssod.deliveries.service import RetryRequested
 from ssod.deliveries.template import ConfigName
 from ssod.deliveries.units import UnitView
@@ -223,6 +224,23 @@ def test_restart_waits_for_its_spread_unless_the_unit_is_down() -> None:
     world.crash()
     world.advance(3)
     assert (len(world.actions), world.works) == (1, True)
+
+
+@pytest.mark.parametrize("is_restart_planned", [False, True])
+def test_new_credential_has_no_spread_but_its_next_value_has(is_restart_planned: bool) -> None:
+    world = World(Settings(spread=86_400))
+    if is_restart_planned:
+        change_password(world, "second")
+    world.advance(60)
+    action = UnitAction("restart", UNIT, spread=86_400)
+    credential = Delivery("token", ("@sso(app/colour/colour)",), "/token", credential="token", unit=UNIT, action=action)
+    world.plan, world.stamps["token"] = replace(world.plan, deliveries=(*world.plan.deliveries, credential)), ""
+    world.kill()
+    world.advance(30)
+    assert (len(world.actions), world.loaded.get("token"), world.status()["token"]) == (1, "first", "current")
+    world.store(colour="red")
+    world.advance(60)
+    assert (len(world.actions), world.files["token"]) == (1, "red")
 
 
 def test_changes_without_end_do_not_delay_the_restart_for_ever() -> None:

@@ -13,7 +13,7 @@ import pytest
 from ssod.deliveries import old_files
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.files import Permissions, PresentFile, resolve_permissions
-from ssod.deliveries.jobs import Replace, Written
+from ssod.deliveries.jobs import Prepare, Replace, Restore, Written
 from ssod.deliveries.offers import Offer
 from ssod.deliveries.plan import Delivery, Plan
 from ssod.deliveries.runner import JobRunner
@@ -22,16 +22,22 @@ from ssod.deliveries.writer import FileWriter
 
 def write(dest: Path, content: bytes = b"new", mode: str = "0600", owner: str = str(os.getuid())) -> bool:
     writer = FileWriter(Delivery("name", (), str(dest), owner=owner, mode=mode), str(dest.parent))
-    if is_changed := writer.prepare(content)[1]:
+    if is_changed := writer.prepare(content)[1] != "none":
         writer.stage(writer.encode(content))
         writer.commit()
     return is_changed
 
 
-def test_other_permissions_are_corrected_and_count_as_no_change(tmp_path: Path) -> None:
-    assert write(tmp_path / "file")
-    assert not write(tmp_path / "file", mode="0640")
-    assert [(path.name, path.stat().st_mode & 0o777, path.read_bytes()) for path in tmp_path.iterdir()] == [("file", 0o640, b"new")]
+def test_other_permissions_are_a_change_that_can_be_taken_back(tmp_path: Path) -> None:
+    write(file := tmp_path / "file", mode="0640")
+    delivery = Delivery("file", (), str(file), owner=str(os.getuid()), mode="0600")
+    runner, offers = JobRunner(Plan("", str(tmp_path), str(tmp_path), (delivery,))), {"file": Offer("", b"new", {}, {})}
+    compared = runner.run(Prepare(offers, needs_copies=True), "")
+    assert isinstance(compared, dict)
+    assert (compared["file"].difference, file.stat().st_mode & 0o777) == ("permissions", 0o640)
+    for job, mode in ((Replace(offers), 0o600), (Restore({"file": compared["file"].old_copy}), 0o640)):
+        runner.run(job, "")
+        assert (file.stat().st_mode & 0o777, file.read_bytes()) == (mode, b"new")
 
 
 @pytest.mark.parametrize("make_link", [os.symlink, os.link, lambda _target, name: os.mkfifo(name)])

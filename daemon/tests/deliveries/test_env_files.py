@@ -1,4 +1,4 @@
-"""The real readers of env files get each value that has neither a refusal nor a warning."""
+"""The real readers of env files get each value that is not refused."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import json
 import random
 import subprocess
 from collections.abc import Callable, Mapping
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import Path
 
 import pytest
@@ -61,9 +61,8 @@ def test_reader_gets_each_value_that_is_accepted(tmp_path: Path, read: Reader, f
     for number, value in enumerate([*ORDINARY, *("".join(chance.choices(PIECES, k=chance.randint(1, 6))) for _ in range(1000))]):
         template = parse_template(f"K{number}={form}\n", "/srv/app.env")
         with suppress(DeliveryError):
-            if (line := template.render(values_with(value))) and not template.find_warnings(values_with(value)):
-                lines.append(line)
-                expected[f"K{number}"] = prefix + value
+            lines.append(template.render(values_with(value)))
+            expected[f"K{number}"] = prefix + value
     (file := tmp_path / "app.env").write_bytes(b"".join(lines))
     found = read(file)
     assert {name: found.get(name) for name in expected} == expected
@@ -71,9 +70,9 @@ def test_reader_gets_each_value_that_is_accepted(tmp_path: Path, read: Reader, f
 
 
 @pytest.mark.parametrize("value", ORDINARY)
-def test_env_takes_ordinary_values_without_a_warning(value: str) -> None:
+def test_env_takes_ordinary_values(value: str) -> None:
     template = parse_template("export K=@sso(app/db/password|env) # note\n", "/srv/.env")
-    assert template.render(values_with(value)) and not template.find_warnings(values_with(value))
+    assert template.render(values_with(value))
 
 
 @pytest.mark.parametrize("end", ["\0", "\r", "${A}", "\\", "'$", "'`", "\\\\$"])
@@ -90,7 +89,7 @@ def test_env_must_be_the_whole_value(line: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("dest", "form", "value", "has_warning"),
+    ("dest", "form", "value", "is_refused"),
     [
         ("/srv/.env", "@sso(app/db/password|shell)", "it's", True),
         ("/srv/.env.production", "@sso(app/db/password|shell)", "end\\", True),
@@ -110,7 +109,6 @@ def test_env_must_be_the_whole_value(line: str) -> None:
         ("/srv/.env.json", '"@sso(app/db/password|json)"', "ab$cd", False),
     ],
 )
-def test_other_escape_is_still_delivered_but_may_get_a_warning(dest: str, form: str, value: str, has_warning: bool) -> None:
-    template = parse_template(f"K={form}\n", dest)
-    assert template.render(values_with(value))
-    assert bool(template.find_warnings(values_with(value))) == has_warning
+def test_other_escape_is_refused_if_the_value_may_be_misread(dest: str, form: str, value: str, is_refused: bool) -> None:
+    with pytest.raises(DeliveryError, match=r"does not fit.*Use .*\|") if is_refused else nullcontext():
+        assert parse_template(f"K={form}\n", dest).render(values_with(value))

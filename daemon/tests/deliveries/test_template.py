@@ -37,12 +37,11 @@ def render(text: str, value: str, dest: str = "") -> str:
 
 
 def fitting(text: str, values: list[str], dest: str = "") -> dict[str, str]:
-    """The file for each value that gets neither a refusal nor a warning."""
+    """The file for each value that is not refused."""
     files = {}
     for value in values:
         with suppress(DeliveryError):
-            if (content := render(text, value, dest)) and not parse_template(text, dest).find_warnings(values_with(value)):
-                files[value] = content
+            files[value] = render(text, value, dest)
     return files
 
 
@@ -109,6 +108,17 @@ def test_yaml_and_urls_read_each_unescaped_value_that_is_accepted(escape: str) -
     assert [parse_qs(urlsplit(each).query)["key"][0] for each in urls.values()] == list(urls)
 
 
+@pytest.mark.parametrize("escape", ["", "|raw", "|indent"])
+@pytest.mark.parametrize("above", ["a:\n", "a: &name # note\r\n", "a:\n\n  # note: |\n", "-\n"])
+def test_yaml_reads_each_value_below_its_key_that_is_accepted(above: str, escape: str) -> None:
+    values = [*random_values(), "012345", "012345\n", "off", "a #b", "secret"]
+    files = fitting(f"{above}  @sso(app/db/password{escape})\n", values, "/a.yml")
+    for value, content in files.items():
+        read = yaml.safe_load(content)
+        assert str(read[0 if above == "-\n" else "a"]) == value.removesuffix("\n")
+    assert "secret" in files
+
+
 @pytest.mark.parametrize("escape", ["", "|raw"])
 @pytest.mark.parametrize(
     "text",
@@ -134,7 +144,7 @@ def test_yaml_reads_each_value_in_brackets_that_is_accepted(text: str, escape: s
 @pytest.mark.parametrize(
     "before", ["a: {b: [c]}\nd: ", "a: [\n  b]\nd: ", "# {\nd: ", "a: '['\nd: ", "a: b[c\nd: ", "a: ]\nd: ", "d: {e: 'x "]
 )
-def test_comma_gets_no_warning_outside_of_yaml_brackets_or_in_quotes(before: str) -> None:
+def test_comma_is_accepted_outside_of_yaml_brackets_or_in_quotes(before: str) -> None:
     assert fitting(f"{before}@sso(app/db/password)", ["ab,admin"], "/a.yml")
 
 
@@ -193,19 +203,24 @@ def test_binary_file_is_decoded() -> None:
     ("dest", "text", "value", "is_refused"),
     [
         ("/root/.pgpass", "*:*:*:me:@sso(app/db/password)", "a:b", True),
-        ("/root/.pgpass", "*:*:*:me:@sso(app/db/password|raw)", "a\\:b", False),
+        ("/root/.pgpass", "*:*:*:me:@sso(app/db/password|raw)", "a\\:b", True),
         ("/root/.pgpass", "@sso(app/db/password):*:me:pw", "host:5432", False),
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\nadmin: true", True),
         ("/etc/a.yml", "key: |\n  @sso(app/db/password|raw)\n", "one\n  two", False),
-        ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", False),
-        ("/etc/a.yml", "pin: &pin @sso(app/db/password)\n", "012345", False),
-        ("/etc/a.yml", "db: {password: @sso(app/db/password)}\n", "ab,admin", False),
-        ("/etc/a.yml", "day: @sso(app/db/password)\n", "2024-01-01", False),
-        ("/etc/default/app", "P=@sso(app/db/password)\n", "~root", False),
+        ("/etc/a.yml", "pin: @sso(app/db/password)\n", "012345", True),
+        ("/etc/a.yml", "pin: &pin @sso(app/db/password)\n", "012345", True),
+        ("/etc/a.yml", "db: {password: @sso(app/db/password)}\n", "ab,admin", True),
+        ("/etc/a.yml", "day: @sso(app/db/password)\n", "2024-01-01", True),
+        ("/etc/a.yml", "seconds: @sso(app/db/password)\n", "1.5", False),
+        ("/etc/a.yml", "pin: @sso(app/db/password)\n", "1.50", True),
+        ("/etc/a.yml", "pin: |-\n  @sso(app/db/password)\n", "012345", False),
+        ("/etc/a.yml", "@sso(app/db/password|raw)\n", "pin: 012345", False),
+        ("/etc/a.yml", "key:\n  @sso(app/db/password|indent)\n", "one\ntwo", True),
+        ("/etc/default/app", "P=@sso(app/db/password)\n", "~root", True),
         ("/etc/a.xml", "<key>\n  @sso(app/db/password|raw)\n</key>", "one\ntwo", False),
     ],
 )
-def test_only_a_value_that_is_certain_to_be_misread_is_refused(dest: str, text: str, value: str, is_refused: bool) -> None:
+def test_value_is_refused_if_it_may_be_misread(dest: str, text: str, value: str, is_refused: bool) -> None:
     with pytest.raises(DeliveryError, match="does not fit") if is_refused else nullcontext():
         assert value in render(text, value, dest)
 

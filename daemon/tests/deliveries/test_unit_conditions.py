@@ -110,6 +110,24 @@ def test_only_the_parts_count_that_worked_before(watched: str, verdict: str) -> 
     assert Judge(target, Watch(frozenset(watched)), 15, 100).give_verdict().verdict.value == verdict
 
 
+@pytest.mark.parametrize(
+    ("has_failed", "restarted"), [(False, ("early", "crashed", "late")), (True, ("early", "crashed", "bound", "late"))]
+)
+def test_restart_of_a_target_names_only_the_parts_that_have_run(has_failed: bool, restarted: tuple[str, ...]) -> None:
+    parts = (
+        UnitView("late", "running", started_at=4),
+        UnitView("early", "running", started_at=1),
+        UnitView("crashed", "failed", started_at=2),
+        UnitView("bound", "stopped", started_at=3),
+        UnitView("disabled", "stopped", is_disabled=True),
+        UnitView("stopped", "stopped"),
+    )
+    watch = Watch(frozenset(["all.target", "late", "early", "crashed", "bound"]), has_failed=has_failed)
+    action = Judge(UnitView("all.target", "running", parts=parts), watch, 15, 100).plan_action("restart", 90, is_first=True)
+    assert action is not None
+    assert (action.verb, action.only, action.starts) == ("restart", restarted, frozenset())
+
+
 def test_socket_with_an_escaped_name_is_found() -> None:
     assert list_sockets({"TriggeredBy": r'a.timer "vpn@a\\x2db.socket"'}) == [r"vpn@a\x2db.socket"]
 

@@ -123,10 +123,25 @@ def test_check_names_a_missing_right_a_missing_field_and_a_wrong_placeholder(ser
     plan["deliveries"].append(plan["deliveries"][0] | {"name": "twin", "dest": f"{tmp_path}/link/app.conf"})
     assert "twin: a link makes it the same file" in host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan)).stderr
     (host.root / "state.json").unlink()  # so each delivery is new
-    for dest, code, message in (host.root, 1, "this is a directory"), (tmp_path / "link", 0, "this is a symbolic link"):
+    for dest, message in (host.root, "this is a directory"), (tmp_path / "link", "this is a symbolic link"):
         plan["deliveries"][1]["dest"] = str(dest)
         done = host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan))
-        assert (done.returncode, f"twin: {message}" in done.stdout + done.stderr) == (code, True)
+        assert (done.returncode, f"twin: {message}" in done.stderr) == (1, True)
+
+
+def test_check_refuses_a_timer_as_the_unit_unless_the_delivery_has_it_already(
+    servers: list[Server], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host = ClientHost(tmp_path / "web1", servers[0])
+    (tmp_path / "systemctl").write_text("#!/bin/sh\necho LoadState=loaded\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    plan = json.loads(host.plan.read_text())
+    plan["deliveries"][0]["action"] = {"verb": "restart", "unit": "app.timer"}
+    for installed_unit, code in (("app.service", 1), ("app.timer", 0)):
+        (host.root / "state.json").write_text(json.dumps({"deliveries": {"app.conf": {}}, "units": {installed_unit: {}}}))
+        done = host.ssoctl("deliver", "check", "--file", "-", stdin=json.dumps(plan))
+        assert (done.returncode, "name the service instead of app.timer" in done.stdout + done.stderr) == (code, True)
 
 
 def test_file_follows_changes_through_faults(servers: list[Server], tmp_path: Path) -> None:

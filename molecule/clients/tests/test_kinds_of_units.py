@@ -22,8 +22,9 @@ def service(name: str, on_wrong_value: str = "exit 1", more: str = "") -> str:
 
 # systemd forgets a unit that has ended, unless another one names it, as a target names an enabled unit.
 UNITS = {
-    "kind-all.target": "[Unit]\nWants=kind-part.service\nAfter=kind-quiet.service\n",
+    "kind-all.target": "[Unit]\nWants=kind-part.service kind-off.service\nAfter=kind-quiet.service\n",
     "kind-part.service": service("part", more="Restart=on-failure\nRestartSec=5\n[Unit]\nPartOf=kind-all.target"),
+    "kind-off.service": "[Unit]\nPartOf=kind-all.target\n[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n",
     "kind-base.service": service("base"),
     r"kind-bound\x2dunit.service": "[Unit]\nBindsTo=kind-base.service\nAfter=kind-base.service\n[Service]\nExecStart=sleep infinity\n",
     "kind-quits.service": service("quits", "systemd-notify --ready; exit 0"),
@@ -86,7 +87,7 @@ def deliveries(env: Environment, clients: Billing, tmp_path_factory: pytest.Temp
         f"""cd /etc/kinds; echo first | tee {" ".join(RESTARTS)} checked recycles; chmod 600 *
         ln -sf kind-quits.service /etc/systemd/system/kind-alias.service; systemctl daemon-reload; systemctl start --no-block {units}
         until [ -e /run/kinds/ready ]; do sleep 0.1; done; systemctl restart kind-hasty
-        systemctl enable kind-disabled; systemctl start kind-{{awaited,flooded}}.socket
+        systemctl enable kind-disabled; systemctl disable --now kind-off; systemctl start kind-{{awaited,flooded}}.socket
         for name in awaited flooded; do python3 -c "import socket; socket.socket(socket.AF_UNIX).connect('/run/kinds/$name.sock')"; done""",
     )
     listed = [
@@ -120,6 +121,7 @@ def test_every_unit_outlasts_a_wrong_value_and_gets_the_next_one(env: Environmen
     wait_for(lambda: env.ssh(HOST, f"cd /run/kinds; cat {' '.join(READERS)}").split() == ["second"] * len(READERS), "the units have the value")
     clients.wait_until_current(HOST)
     assert (env.ssh(HOST, running), clients.invocation(HOST, "kind-job")) == ("active\n", job)
+    assert env.ssh(HOST, "systemctl is-active kind-off", check=False) == "inactive\n", "its target has started it"
     assert "kind-quits.service is done" not in env.ssh(HOST, "journalctl -u holdfast-deliver"), "the two names are two units"
 
 

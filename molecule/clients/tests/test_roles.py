@@ -98,10 +98,27 @@ def test_task_fails_if_its_unit_goes_down_and_takes_a_new_credential_away_again(
     unit = r"picky@head\x2doffice.service"
     text = b"[Service]\nExecStart=sh -c 'test -z \"$$CREDENTIALS_DIRECTORY\" && exec sleep infinity'\n"
     env.ssh(HOST, f"cat >/etc/systemd/system/picky@.service; systemctl start '{unit}'", stdin=text)
-    task = {"holdfast.sso.delivery": {"credential": "user", "value": "billing/db/user", "unit": unit, "restart": unit, "spread": "0s"}}
+    task = {"holdfast.sso.delivery": {"credential": "user", "value": "billing/db/user", "unit": unit, "restart": unit, "spread": "24h"}}
     assert "the host has its earlier ones again" in env.run_failing_playbook(write_play(project / "picky.yml", task)).text
     assert env.ssh(HOST, f"systemctl is-active '{unit}'; systemctl stop '{unit}'") == "active\n"
     assert env.ssh(HOST, f"journalctl -u '{unit}' | grep -c status=243/", check=False) == "0\n", "systemd could not load the credential"
+    clients.wait_until_current(HOST)
+
+
+def test_site_fails_if_a_unit_cannot_read_its_file_with_a_new_mode(env: Environment, clients: Billing, project: Path) -> None:
+    dest, text = "/etc/reports/mode.conf", b"[Service]\nUser=nobody\nExecStart=sh -c 'test -r /etc/reports/mode.conf && exec sleep infinity'\n"
+    env.ssh(HOST, "cat >/etc/systemd/system/reader.service; systemctl daemon-reload", stdin=text)
+    (template := project / "mode.j2").write_text("@sso(billing/db/user)\n")
+    entry = {"template": str(template), "dest": dest, "restart": "reader", "spread": "0s", "settle": "3s"}
+    env.run_playbook("site", "--limit", HOST, "-e", json.dumps({"sso_deliveries": [entry | {"mode": "0644"}]}))
+    env.ssh(HOST, "systemctl start reader")
+    try:
+        run = env.run_failing_playbook("site", "--limit", HOST, "-e", json.dumps({"sso_deliveries": [entry | {"mode": "0600"}]}))
+        assert "reader.service has failed" in run.text
+        assert env.ssh(HOST, f"stat --format %a {dest}; systemctl is-active reader") == "644\nactive\n"
+    finally:
+        env.ssh(HOST, "systemctl stop reader")
+        env.run_playbook("site", "--limit", HOST)
     clients.wait_until_current(HOST)
 
 

@@ -69,7 +69,7 @@ class DeliveryAction(ShellAction):
         if done.get("failed"):
             return done
         removed = [name for name in absent if set(list_credential_files(name)) & set(done["paths"])]
-        result = {"changed": done["changed"], "removed": removed, "warnings": made.warnings}
+        result = {"changed": done["changed"], "removed": removed}
         return result | ({"diff": {"prepared": "\n".join(done["paths"])}} if self._task.diff and done["changed"] else {})
 
     def deliver(self, make_request: t.Callable[[Host], Request], host: Host, task_vars: dict[str, t.Any]) -> Result:
@@ -104,7 +104,7 @@ class DeliveryAction(ShellAction):
             others = [name for name in change.request.changed if not any(each.startswith(f"{name}: ") for each in done["failures"])]
             notes = [f"{name} is taken back too. If it is new, its file may be there, and gets no changes" for name in others]
             return refusal([*done["failures"], *notes], "these deliveries have failed, so the host has its earlier ones again") | {"changed": True}
-        if change.request.waits_for_units and not self._task.check_mode:
+        if not self._task.check_mode:
             if broken := [f"{each['name']}: {each['detail']}" for each in paths.list_broken(done["status"], change.request)]:
                 return refusal(broken, "the files are delivered, but units that worked before this task do not work now") | {"changed": True}
             warnings += [f"its unit may still fail: {each}" for each in paths.list_pending(done["status"], change.request.changed)]

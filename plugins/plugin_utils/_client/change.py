@@ -23,6 +23,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms 
 TEMPLATES = pathlib.Path(__file__).resolve().parents[3] / "roles/client/templates"
 METRICS_FILE = "holdfast-deliver.prom"
 DEFAULT_METRICS_DIRECTORY = "/var/lib/prometheus/node-exporter"
+# After this time, `ssoctl deliver status` calls a unit failed that is still starting.
+MAX_START_SECONDS = 300
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,7 +51,7 @@ class Change:
     """
 
     errors: list[str] = dataclasses.field(default_factory=list)
-    request: paths.Request = dataclasses.field(default_factory=lambda: paths.Request("", "", "", {}, (), {}, (), False))
+    request: paths.Request = dataclasses.field(default_factory=lambda: paths.Request("", "", "", {}, (), {}, (), 0))
     warnings: list[str] = dataclasses.field(default_factory=list)
     removed: list[str] = dataclasses.field(default_factory=list)
     diffs: list[dict[str, str]] = dataclasses.field(default_factory=list)
@@ -104,8 +106,7 @@ def plan_change(request: Request, host: Host) -> Change:
         names=list(own),
         fallback=plan(proven) if changed and proven else {},
         changed=changed,
-        # Only this run can take a new credential away again.
-        waits_for_units=not request.is_list or any(each["credential"] and each["action"] and name not in proven for name, each in own.items()),
+        unit_seconds=_choose_unit_seconds(each for name, each in own.items() if name not in proven),
         units_down=sorted({unit for each in states for unit in each.get("units_down", ())}),
     )
     change.is_due = bool(config and not host.has(paths.CONFIG_FILE, config)) or _differs(change.request.plan, host, own)
@@ -113,6 +114,12 @@ def plan_change(request: Request, host: Host) -> Change:
     texts |= {name: (_describe(before.get(name)), _describe(after.get(name))) for name in (*own, *change.removed)}
     change.diffs = [{"before_header": name, "after_header": name, "before": old, "after": new} for name, (old, new) in texts.items() if old != new]
     return change
+
+
+def _choose_unit_seconds(new: t.Iterable[Entry]) -> int:
+    """Only this run can take a new credential away again. So it waits for a slow start, and for a second `settle` after one crash."""
+    watches = (MAX_START_SECONDS + 2 * each["action"]["settle"] for each in new if each["credential"] and each["action"])
+    return int(paths.UNIT_SECONDS + max(watches, default=0))
 
 
 def _with_defaults(entry: Entry) -> Entry:

@@ -9,6 +9,7 @@
 import base64
 import pathlib
 import sys
+import types
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CREDENTIALS_DIRECTORY, UNITS_DIRECTORY
@@ -21,35 +22,37 @@ DAEMON_SOURCE = pathlib.Path(__file__).resolve().parents[3] / "daemon/src"
 
 
 class MockFiles(t.NamedTuple):
-    """The files with test values for the module _mock_deliveries, and the errors and warnings from making them."""
+    """The files with test values for the module _mock_deliveries, and the errors from making them."""
 
     files: list[dict[str, t.Any]]
     errors: list[str]
-    warnings: list[str]
+
+
+def import_templates() -> types.ModuleType:
+    """Return the module of ssoctl that fills templates. The collection has its source, and it needs only Python's own library."""
+    sys.path.insert(0, str(DAEMON_SOURCE))
+    try:
+        from ssod.deliveries import template
+    finally:
+        del sys.path[0]
+    return template
 
 
 def make_mock_files(deliveries: t.Iterable[Delivery], texts: t.Mapping[str, str], mock: MockValues) -> MockFiles:
     """Fill each delivery's template with the test values, and add a drop-in for each credential. `texts` are the rendered templates, by `dest`."""
-    # The collection has the source of ssoctl, and these files need only Python's own library.
-    sys.path.insert(0, str(DAEMON_SOURCE))
-    try:
-        from ssod.deliveries.errors import DeliveryError
-        from ssod.deliveries.template import parse_template
-    finally:
-        del sys.path[0]
-    made = MockFiles([], [], [])
+    templates = import_templates()
+    made = MockFiles([], [])
     for delivery in deliveries:
         entry = document_entry(delivery, texts.get(delivery["dest"], ""), CREDENTIALS_DIRECTORY)
         try:
-            template = parse_template("".join(entry.pop("template")), delivery["dest"])
+            template = templates.parse_template("".join(entry.pop("template")), delivery["dest"])
             values = {config: mock.read_config(str(config)) for config in template.configs}
             if missing := next((each for each in template.placeholders if each.field not in values[each.config]), None):
-                raise DeliveryError(f"{VARIABLE} has no {missing.field} in {missing.config}. Next: check the name, or add it")
+                raise templates.DeliveryError(f"{VARIABLE} has no {missing.field} in {missing.config}. Next: check the name, or add it")
             made.files.append(_with_content(entry, template.render(values)))
-        except (DeliveryError, SsodError) as error:
+        except (templates.DeliveryError, SsodError) as error:
             made.errors.append(f"{delivery['name']}: {error.full_message() if isinstance(error, SsodError) else error}")
             continue
-        made.warnings.extend(f"{delivery['name']}: {each}" for each in template.find_warnings(values))
         if section := SECTIONS.get(delivery["unit"].rpartition(".")[2]):
             # A container may have no key for systemd-creds, and a test value needs none.
             dropin = f"# Ansible managed\n[{section}]\nLoadCredential={delivery['credential']}:{entry['dest']}\n"

@@ -102,8 +102,6 @@ def check_pending_value(plan: Plan, config: ConfigName, pending: ConfigName, cli
         before, is_own = present[name], config in maker.configs_of[name]
         if isinstance(offer, str) and (is_own or offer != before):
             errors.append(f"{name}: {offer}")
-        elif isinstance(offer, Offer) and offer.warning and not (isinstance(before, Offer) and before.warning == offer.warning):
-            errors.append(f"{name}: {offer.warning}")
     return Findings(errors, [], "")
 
 
@@ -140,10 +138,6 @@ def find_warnings(delivery: Delivery) -> list[str]:
 
 
 def _find_limits(delivery: Delivery) -> Iterator[str]:
-    if delivery.action and delivery.action.unit.endswith((".socket", ".timer", ".path")):
-        yield f"a service that runs may not get the change. Name it instead of {delivery.action.unit}"
-    if os.path.islink(delivery.dest):
-        yield "this is a symbolic link. A file replaces it, and the link's target does not change"
     if is_in_memory(delivery.dest):
         yield "the file is in memory. After a boot, it is missing until an SSO server answers"
 
@@ -151,11 +145,15 @@ def _find_limits(delivery: Delivery) -> Iterator[str]:
 def _check_place(delivery: Delivery) -> Iterator[str]:
     if delivery.unit.endswith((".timer", ".target", ".path")):
         yield f"{delivery.unit} starts no process, so it loads no credential. Next: name the service in `unit`"
-    if os.path.isdir(delivery.dest) and not os.path.islink(delivery.dest):
+    if os.path.islink(delivery.dest):
+        yield "this is a symbolic link, and its target would keep the old value. Next: write the target in `dest`, or remove the link"
+    elif os.path.isdir(delivery.dest):
         yield "this is a directory. Next: write the full path of a file in `dest`"
     if delivery.action is None:
         return
     unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))
+    if unit.endswith((".socket", ".timer", ".path")) and unit != delivery.unit:
+        yield f"a service that runs would keep the old value. Next: name the service instead of {unit}"
     properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
     if delivery.action.verb == "restart" and (refusal := next((each for each in _REFUSALS if properties.get(each) == "yes"), "")):
         yield f"{unit} cannot be restarted, because it has {refusal}=yes. Next: use reload, or name the unit that starts it"

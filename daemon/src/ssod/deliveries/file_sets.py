@@ -20,7 +20,8 @@ Names = frozenset[str]
 class FileSets:
     """The files of one group: installs new values, holds refused ones back, and puts the old set back.
 
-    It calls `on_replaced` for files that the unit must get, and `on_undone` for files that it had since the given time.
+    It calls `on_replaced` for files that the unit must get, and says whether a new credential is among them. It calls `on_undone`
+    for files that the unit had since the given time.
     """
 
     def __init__(
@@ -28,7 +29,7 @@ class FileSets:
         deliveries: Sequence[Delivery],
         records: Mapping[str, DeliveryRecord],
         environment: Environment,
-        on_replaced: Callable[[Collection[str]], None],
+        on_replaced: Callable[[Collection[str], bool], None],
         on_undone: Callable[[Collection[str], float], Work[None]],
     ) -> None:
         self._deliveries = {each.name: each for each in deliveries}
@@ -226,10 +227,8 @@ class FileSets:
 
     def _accept(self, name: str, offer: Offer, stamp: str) -> None:
         record = self.records[name]
-        if offer.warning and offer.warning != record.warning:
-            self._log(f"{name}: {offer.warning}", is_problem=True)
         record.versions, record.incoming, record.ranks = offer.versions, {}, offer.ranks
-        record.offer, record.warning, record.stamp = offer.id, offer.warning, stamp
+        record.offer, record.warning, record.stamp = offer.id, "", stamp
         if record.newest and record.fallback:
             record.newest.offer, record.newest.held_by = offer.id, ""
         else:
@@ -243,6 +242,7 @@ class FileSets:
 
     def _commit(self, changed: Mapping[str, Offer], stamps: Mapping[str, str], check_failure: str) -> None:
         needs_action = not all(self._has_had_its_restart(*each) for each in changed.items())
+        has_new_credential = any(self._deliveries[name].credential and not self.records[name].versions for name in changed)
         for name, offer in changed.items():
             record = self.records[name]
             old, record.undo, record.is_repaired = record.undo, None, record.offer == offer.id
@@ -254,9 +254,9 @@ class FileSets:
             self._accept(name, offer, stamps[name])
             self._log(f"{name} has " + ", ".join(f"{config} version {version}" for config, version in offer.versions.items()))
             if check_failure:
-                record.warning = offer.warning or f"{check_failure}, with the old file too"
+                record.warning = f"{check_failure}, with the old file too"
         if needs_action:
-            self._on_replaced(changed)
+            self._on_replaced(changed, has_new_credential)
 
     def may_use_old(self) -> Work[bool]:
         """Whether there is an old set that is worth trying.

@@ -1,12 +1,12 @@
 """Finds values that pass their escape, and that the program would still read differently. The name of the file tells its format.
 
-A value is refused only if it is certain to be misread. Otherwise, the file may work, and gets a warning.
+Such a value is refused. So each reason says what to write instead.
 """
 
 import os
 import re
 import shlex
-from typing import Literal, NamedTuple
+from typing import Literal
 
 from ssod.deliveries.escapes import NOT_IN_ENV_QUOTES, Place
 
@@ -22,45 +22,42 @@ _FORMATS: dict[Format, str] = {
 }
 _PGPASS_PASSWORD_FIELD = 4
 _SPECIAL_IN_SHELL = re.compile(r"[$`\x00-\x1f\x7f-\x9f\u2028\u2029]")
+_NOT_IN_PLAIN_YAML = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029\ufffe\uffff]")
 # YAML 1.1 or 1.2 reads these as a number, a date, a truth value or null, or as syntax.
 _SPECIAL_IN_YAML = re.compile(
     r"[-+]?(0[xob][\da-f_]+|\.?\d[\d_.:]*(e[-+]?\d+)?|\.inf|\.nan)|\d{4}-\d\d?-\d\d?(t.*)?|y|n|yes|no|on|off|true|false|null|[-~=?]|[*!%@,].*|.*:",
     re.IGNORECASE,
 )
-# These are written in the same way again. A port or a switch is meant to be read as one.
-_CANONICAL_IN_YAML = re.compile(r"0|-?[1-9]\d*|true|false|\d+(\.\d+){2,}(:\d+)?")
-
-
-class Misreading(NamedTuple):
-    reason: str
-    is_certain: bool = False
+# These are written in the same way again. A port, a ratio or a switch is meant to be read as one.
+_CANONICAL_IN_YAML = re.compile(r"0|-?[1-9]\d*|true|false|\d+(\.\d+){2,}(:\d+)?|-?(0|[1-9]\d{0,8})\.(0|\d{0,3}[1-9])")
 
 
 def guess_format(dest: str) -> Format:
     return next((name for name, pattern in _FORMATS.items() if re.search(pattern, os.path.join("/", dest))), "")
 
 
-def find_misreading(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+def find_misreading(file_format: Format, escape: str, place: Place, value: str) -> str | None:
+    """Return why the program may misread the value, or None."""
     if escape == "indent" or (escape == "raw" and place.is_alone):
         return _check_lines(file_format, escape, place, value)
     if escape in ("json", "raw") and (misreading := _check_syntax(file_format, escape, place, value)):
         return misreading
     if file_format == "env" and escape == "shell" and _is_misread_in_env_file(value, place):
-        return Misreading("Docker Compose and python-dotenv may not read the quotes of |shell as a shell does. Use |env")
+        return "Docker Compose and python-dotenv may not read the quotes of |shell as a shell does. Use |env"
     if escape in ("", "raw") and place.is_in_query and "+" in value:
-        return Misreading("a server may read its plus sign as a space. Add |url")
+        return "a server may read its plus sign as a space. Add |url"
     return _check_unescaped(file_format, escape, place, value) if escape in ("", "raw") else None
 
 
-def _check_syntax(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+def _check_syntax(file_format: Format, escape: str, place: Place, value: str) -> str | None:
     """Check a value with |json or |raw. Neither escape knows the syntax of a shell or of nginx."""
     if file_format == "nginx" and "$" in value:
-        return Misreading("nginx may read its dollar sign as a variable. Use |nginx")
+        return "nginx may read its dollar sign as a variable. Use |nginx"
     if file_format in ("env", "shell") and place.quote != "'" and _SPECIAL_IN_SHELL.search(value):
-        return Misreading("its $, ` or control character may be misread, or run as a command. Use |env or |shell, without quotes")
+        return "its $, ` or control character may be misread, or run as a command. Use |env or |shell, without quotes"
     if file_format in ("env", "shell", "yaml", "nginx") and _breaks_quoting(file_format, escape, place, value):
         advice = {"yaml": '"...|json"', "nginx": '"...|nginx"'}.get(file_format, "|env or |shell, without quotes")
-        return Misreading(f"a quote, a backslash or another symbol may end it early, and the rest is read as syntax. Use {advice}")
+        return f"a quote, a backslash or another symbol may end it early, and the rest is read as syntax. Use {advice}"
     return None
 
 
@@ -73,17 +70,17 @@ def _breaks_quoting(file_format: Format, escape: str, place: Place, value: str) 
     return "'" in value or (escape == "json" and bool(re.search(r'["\\]', value)))
 
 
-def _check_unescaped(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+def _check_unescaped(file_format: Format, escape: str, place: Place, value: str) -> str | None:
     if file_format == "pgpass" and place.field_number == _PGPASS_PASSWORD_FIELD and re.search(r"[\\:]", value):
-        return Misreading("libpq reads its colon or backslash as syntax. Add |pgpass", is_certain="\\" not in value)
+        return "libpq reads its colon or backslash as syntax. Add |pgpass"
     if (file_format, escape, place.field_number) == ("", "", _PGPASS_PASSWORD_FIELD) and ":" in value:
-        return Misreading("if this is a password file of PostgreSQL, the password ends at its colon. Add |pgpass, or |raw")
+        return "if this is a password file of PostgreSQL, the password ends at its colon. Add |pgpass, or |raw"
     if file_format == "properties" and re.search(r"\\|\A\s|[^\x00-\x7f]", value):
-        return Misreading("Java may change its backslash, its first space, or a character outside of ASCII. Add |properties")
+        return "Java may change its backslash, its first space, or a character outside of ASCII. Add |properties"
     if file_format in ("env", "shell") and not place.quote and re.search("(^|:)~", value):
-        return Misreading("a shell may read its tilde as a home directory. Add |shell")
+        return "a shell may read its tilde as a home directory. Add |shell"
     if file_format == "yaml" and _is_misread_by_yaml(value, place):
-        return Misreading('YAML may not read it as this text. Write "...|json", with the double quotes')
+        return 'YAML may not read it as this text. Write "...|json", with the double quotes'
     return None
 
 
@@ -92,21 +89,22 @@ def _is_misread_in_env_file(value: str, place: Place) -> bool:
 
 
 def _is_misread_by_yaml(value: str, place: Place) -> bool:
-    if re.search(r"[\ufffe\uffff]", value) or (place.is_in_yaml_brackets and re.search(r"[,?{}\[\]]|\A:", value)):
+    if _NOT_IN_PLAIN_YAML.search(value) or (place.is_in_yaml_brackets and re.search(r"[,?{}\[\]]|\A:", value)):
         return True
-    is_special = _SPECIAL_IN_YAML.fullmatch(value) or re.search(r"""\A[\s"'&|>#`{}\[\]]|\s\Z|\t|: | #|\A[-?] """, value)
+    is_special = _SPECIAL_IN_YAML.fullmatch(value) or re.search(r"""\A\Z|\A[\s"'&|>#`{}\[\]]|\s\Z|\t|: | #|\A[-?] """, value)
     return (place.is_whole_scalar or place.is_in_yaml_brackets) and bool(is_special) and not _CANONICAL_IN_YAML.fullmatch(value)
 
 
-def _check_lines(file_format: Format, escape: str, place: Place, value: str) -> Misreading | None:
+def _check_lines(file_format: Format, escape: str, place: Place, value: str) -> str | None:
+    if file_format == "yaml" and place.is_whole_scalar:  # It stands below its key, and in no block.
+        return _check_unescaped(file_format, escape, place, value.removesuffix("\n"))
     _unused, *later_lines = value.removesuffix("\n").split("\n")
     leaves_block = escape == "raw" and any(each.strip() and not each.startswith(place.indent) for each in later_lines)
     if leaves_block and (place.block_header or file_format == "yaml"):
-        is_certain = file_format == "yaml" and bool(place.block_header)
-        return Misreading("its lines leave the block of YAML. Use |indent", is_certain)
+        return "its lines leave the block of YAML. Use |indent"
     if escape == "indent" and place.block_header.startswith(">") and later_lines:
-        return Misreading("YAML joins the lines of this block. Begin it with | instead of >", is_certain=True)
+        return "YAML joins the lines of this block. Begin it with | instead of >"
     if escape == "indent" and place.block_header and ("-" in place.block_header) == value.endswith("\n"):
         header = "|" if value.endswith("\n") else "|-"
-        return Misreading(f"YAML adds or removes its last line break. Begin the block with {header}")
+        return f"YAML adds or removes its last line break. Begin the block with {header}"
     return None

@@ -222,7 +222,7 @@ class Group:
         is_owed = self.record.phase in _OWES_ACTION and self.record.verb == "restart"
         self.record.verb = "restart" if is_owed or any(self._actions[name].verb == "restart" for name in names) else "reload"
 
-    def _on_replaced(self, names: Collection[str]) -> None:
+    def _on_replaced(self, names: Collection[str], has_new_credential: bool = False) -> None:
         if not self.unit.name:
             return
         record, now, earlier_verb = self.record, self._now(), self.record.verb
@@ -231,6 +231,8 @@ class Group:
             spread = max((self._actions[name].spread for name in names if self._actions[name].verb == record.verb), default=0.0)
             record.act_at = now + spread * self._chance()
             self._burst_ends_at = record.act_at + MAX_BURST_SECONDS
+        if has_new_credential:  # Only the playbook's run can take it away again, so the unit must show its result during that run.
+            record.act_at, self._burst_ends_at = now, now + MAX_BURST_SECONDS
         if record.verb == "restart":
             record.act_at = max(record.act_at, min(now + QUIET_SECONDS, self._burst_ends_at))
         record.replaced_at = now

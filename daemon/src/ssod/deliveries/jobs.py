@@ -9,6 +9,7 @@ from ssod.deliveries.units import UnitView
 
 Command = tuple[str, ...]
 Failures = Mapping[Command, str]
+Difference = Literal["none", "permissions", "content", "missing"]
 
 
 class Prepare(NamedTuple):
@@ -25,7 +26,7 @@ class Comparison(NamedTuple):
     """
 
     stamp: str
-    difference: Literal["none", "content", "missing"] = "none"
+    difference: Difference = "none"
     problem: str = ""
     old_copy: str = ""
     new_copy: str = ""
@@ -73,11 +74,15 @@ class Observed(NamedTuple):
 
 
 class Act(NamedTuple):
-    """Reload or restart the unit, unless `verb` is None. Then start the units in `starts`. The result is an error, or ""."""
+    """Reload or restart the unit, unless `verb` is None. Then start the units in `starts`. The result is an error, or "".
+
+    For a target, `only` has the units to restart in its place, in their order.
+    """
 
     verb: Verb | None
     watched_units: frozenset[str] = frozenset()
     starts: frozenset[str] = frozenset()
+    only: tuple[str, ...] | None = None
 
 
 Job = Prepare | Check | Replace | Restore | Observe | Act

@@ -24,7 +24,6 @@ class Offer:
     content: bytes
     versions: dict[str, int]
     ranks: dict[str, tuple[int, int]]
-    warning: str = ""
 
 
 class OfferMaker:
@@ -69,7 +68,6 @@ class OfferMaker:
             content=content,
             versions={str(config): each.version for config, each in configs.items()},
             ranks={str(config): each.rank for config, each in configs.items() if each.rank is not None},
-            warning="; ".join(template.find_warnings(values)[:3]),
         )
 
     def _refuse_large_credentials(self, offers: Mapping[str, Offer | str]) -> dict[str, str]:

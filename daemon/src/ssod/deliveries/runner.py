@@ -24,14 +24,16 @@ def _attempt(work: Callable[[], None]) -> str:
 
 
 def _act(job: Act, unit: str) -> None:
-    if limited := sorted(job.starts | ({unit, *job.watched_units} if job.verb == "restart" else set())):
+    if limited := sorted(job.starts | ({unit, *job.watched_units, *(job.only or ())} if job.verb == "restart" else set())):
         systemd.reset_start_limits(limited)
     if job.verb == "restart" and (sockets := list_failed_sockets(unit)):
         systemd.reset_start_limits(sockets)
         for socket in sockets:
             with suppress(DeliveryError):  # systemd refuses this while the service runs
                 systemd.refresh_unit("restart", socket)
-    if job.verb is not None:
+    if job.only is not None:
+        systemd.restart_parts(unit, job.only)
+    elif job.verb is not None:
         systemd.refresh_unit(job.verb, unit)
     if job.starts:
         systemd.start_units(sorted(job.starts))
@@ -75,11 +77,9 @@ class JobRunner:
         dest, writer = self._dests[name], self._writers[name]
         result = Comparison(read_stamp(dest))  # before the read, so that a later edit is noticed
         try:
-            present, is_changed = writer.prepare(offer.content)
-            if not is_changed:
-                return Comparison(read_stamp(dest))
-            result = result._replace(difference="missing" if present is None else "content")
-            if needs_copies:
+            present, difference = writer.prepare(offer.content)
+            result = result._replace(difference=difference)
+            if needs_copies and difference != "none":
                 result = result._replace(old_copy=old_files.keep_copy(self._plan, dest, present) if present else "")
                 result = result._replace(new_copy=old_files.keep_copy(self._plan, dest, writer.encode(offer.content)))
         except DeliveryError as error:

@@ -49,7 +49,7 @@ class DeliveryRecord(msgspec.Struct):
     is_checked: bool = False  # The running service has compared the file with the values of a server.
     incoming: dict[str, int] = {}  # Newer versions that the file may have, or has had.
     ranks: dict[str, tuple[int, int]] = {}  # Those of the newest versions (client/rank.py).
-    warning: str = ""
+    warning: str = ""  # `check` fails with this file, and has failed with the one before it.
     offer: str = ""  # The id of the offer that the file has.
     undo: OldFile | None = None  # It must come back before anything else happens, because a change is not complete.
     fallback: OldFile | None = None  # The old set, while the newest is in place.

@@ -157,6 +157,20 @@ def refresh_unit(verb: Verb, unit: str) -> None:
         raise DeliveryError(f"`systemctl {verb} -- {unit}` has failed: {reason.decode(errors='replace')}")
 
 
+def restart_parts(target: str, units: Sequence[str]) -> None:
+    """Restart exactly these units of a target. Does not wait for the result. Raises DeliveryError.
+
+    A restart of the target would start all that it wants, even a disabled unit. So would the ordinary restart of a part that is
+    tied to the target.
+    """
+    if not units:
+        return
+    if any("yes" in each.values() for each in read_units(units, "RefuseManualStart", "RefuseManualStop").values()):
+        refresh_unit("restart", target)  # systemd offers no other way to restart such a part
+    else:
+        _run_checked("systemctl", "restart", "--no-block", "--job-mode=ignore-requirements", "--", *units)
+
+
 def start_units(units: Sequence[str]) -> None:
     """Does not wait for the result. Raises DeliveryError."""
     _run("systemctl", "restart", "--no-block", "--", *units)  # `start` would wait for RestartSec=

@@ -1,6 +1,7 @@
 """Fills the placeholders of a template, such as `@sso(billing/db/password)` or `@sso(billing/db/password|json)`.
 
-It refuses a value that could end its place in the file, and so add settings of its own.
+It refuses a value that could end its place in the file, and so add settings of its own. It also refuses one that the
+program may misread.
 """
 
 import re
@@ -18,7 +19,8 @@ _PLACEHOLDER = re.compile(rf"@sso\([ \t]*({_NAME})/({_NAME})/({_NAME})[ \t]*(?:\
 _PLACEHOLDER_START = re.compile(rf"@[ \t]*sso[ \t]*\(|@sso[ \t]*[\[{{<][ \t]*{_NAME}/|(?<![\w@])sso\([ \t]*{_NAME}/", re.IGNORECASE)
 _SYNTAX = re.compile(r"""://|[\s"'\\:?]""")
 _YAML_BLOCK_HEADER = re.compile(r"[:-] +([|>][-+1-9]*)[ \t]*(?:#.*)?\r?$")
-_YAML_SCALAR_START = re.compile(r"[:-][ \t]+(?:&\S+[ \t]+)?$")
+_YAML_SCALAR_START = re.compile(r"(?::|(?<!\S)-)[ \t]+(?:&\S+[ \t]+)?$")
+_YAML_COMMENT = re.compile(r"(?<!\S)#.*")
 _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
 # A quoted text, a comment, a bracket, or the @ of a placeholder. A bracket within a word, as in a[0], opens nothing.
 _YAML_TOKEN = re.compile(r"""(?<![^\s\[{,:])(?:"(?:\\.|[^"\\])*"?|'(?:''|[^'])*'?|[\[{])|(?<!\S)#.*|[\]}@]""")
@@ -57,8 +59,8 @@ class Placeholder:
             raise DeliveryError(self.describe_missing_field(properties))
         try:
             written = ESCAPES[self.escape](value, self.place)
-            if (misreading := find_misreading(file_format, self.escape, self.place, value)) and misreading.is_certain:
-                raise DoesNotFit(misreading.reason)
+            if misreading := find_misreading(file_format, self.escape, self.place, value):
+                raise DoesNotFit(misreading)
         except DoesNotFit as reason:
             raise DeliveryError(f"the value of {self.config}/{self.field} does not fit into line {self.line}: {reason}") from None
         return written.encode() if isinstance(written, str) else written
@@ -92,14 +94,6 @@ class Template:
         if not (content := b"".join(parts)).strip():
             raise DeliveryError("the file would be empty. Next: give the field a value")
         return content
-
-    def find_warnings(self, values: Values) -> list[str]:
-        """For values that `render` accepts, and that the program may still misread."""
-        return [
-            f"the value of {each.config}/{each.field} in line {each.line}: {misreading.reason}"
-            for each in self.placeholders
-            if (misreading := find_misreading(self.file_format, each.escape, each.place, values[each.config][each.field]))
-        ]
 
 
 class _LineScanner:
@@ -149,11 +143,13 @@ def parse_template(text: str, dest: str = "") -> Template:
     """Raises DeliveryError."""
     parts: list[str | Placeholder] = []
     has_nginx_dollar, above = bool(_NGINX_DOLLAR.search(text)), ""
+    last_content = ""  # The last line that is neither empty nor a comment. In YAML, it may have the key of this line's value.
     for number, (line, columns) in enumerate(zip(re.split(r"(?<=\n)", text), _find_in_yaml_brackets(text), strict=True), 1):
         header = _YAML_BLOCK_HEADER.search(above)
         place = Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar)
-        parts += _parse_line(line, number, place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line))), columns)
-        above = line
+        place = place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line)))
+        parts += _parse_line(line, number, place, columns, last_content)
+        above, last_content = line, _YAML_COMMENT.sub("", line).rstrip() or last_content
     template = Template(tuple(part for part in parts if part), guess_format(dest))
     if not template.placeholders:
         raise DeliveryError("the template has no placeholder. Next: write @sso(APPLICATION/CONFIGURATION/FIELD) for each value")
@@ -164,7 +160,9 @@ def parse_template(text: str, dest: str = "") -> Template:
     return template
 
 
-def _parse_line(line: str, number: int, place: Place, columns_in_brackets: set[int]) -> Iterator[str | Placeholder]:
+def _parse_line(
+    line: str, number: int, place: Place, columns_in_brackets: set[int], last_content: str
+) -> Iterator[str | Placeholder]:
     position, scanner, stripped = 0, _LineScanner(), line.strip()
     while start := _PLACEHOLDER_START.search(line, position):
         if (match := _PLACEHOLDER.match(line, start.start())) is None:
@@ -172,7 +170,8 @@ def _parse_line(line: str, number: int, place: Place, columns_in_brackets: set[i
         yield (before := line[position : match.start()])
         scanner.read(before)
         position, is_alone = match.end(), stripped == match[0]
-        is_whole_scalar = not scanner.quote and _YAML_SCALAR_START.search(before[-80:]) and _YAML_SCALAR_END.match(line, position)
+        lead = before if line[: match.start()].strip() else f"{last_content} "
+        is_whole_scalar = not scanner.quote and _YAML_SCALAR_START.search(lead[-80:]) and _YAML_SCALAR_END.match(line, position)
         own_place = place._replace(
             is_alone=is_alone,
             has_line_end=line.endswith("\n"),

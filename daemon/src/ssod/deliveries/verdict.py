@@ -182,4 +182,18 @@ class Judge(NamedTuple):
             reloaded = (unit, *(each for each in self._watched(unit.parts) if each.is_up))
             is_young = any(each.condition == "starting" or self.now < each.started_at + MIN_AGE_FOR_RELOAD for each in reloaded)
             return None if is_young else Act("reload", starts=starts)
+        if unit.name.endswith(".target"):
+            return Act("restart", watched, only=self._list_parts_to_restart(starts))
         return Act("restart", watched, starts)
+
+    def _list_parts_to_restart(self, failed: frozenset[str]) -> tuple[str, ...]:
+        """Return the parts of a target that run or have failed, in the order of their last start. A target that is down comes last.
+
+        A failure may have stopped the parts that are bound to the failed one. So those that worked before it count too.
+        """
+        lost = self._watched(self.unit.parts) if self.watch and self.watch.has_failed else []
+        parts = [
+            each for each in self.unit.parts if each.is_up or each.name in failed or (each in lost and not self._is_locked(each))
+        ]
+        names = tuple(each.name for each in sorted(parts, key=lambda each: each.started_at))
+        return names if self.unit.is_up else (*names, self.unit.name)

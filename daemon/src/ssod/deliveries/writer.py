@@ -11,6 +11,7 @@ from ssod.deliveries import systemd
 from ssod.deliveries.attributes import NO_ACL
 from ssod.deliveries.errors import DeliveryError, DiskFull, SandboxOutdated
 from ssod.deliveries.files import Destination, PresentFile, open_destination, resolve_permissions
+from ssod.deliveries.jobs import Difference
 from ssod.deliveries.plan import Delivery
 
 
@@ -42,8 +43,8 @@ class FileWriter:
             kind = DiskFull if error.errno in (errno.ENOSPC, errno.EDQUOT) else DeliveryError
             raise kind(f"{dest} cannot be written: {error.strerror}{next_step}") from None
 
-    def prepare(self, content: bytes) -> tuple[PresentFile | None, bool]:
-        """Validates the content. Returns the present file, and whether its content differs. If not, corrects its permissions."""
+    def prepare(self, content: bytes) -> tuple[PresentFile | None, Difference]:
+        """Validates the content. Returns the present file, and how it differs. Changes nothing."""
         permissions = resolve_permissions(self._delivery)
         with self._destination() as destination:
             present = destination.read()
@@ -52,9 +53,11 @@ class FileWriter:
         if is_changed or not self._has_validated:
             self._validate(content)
             self._has_validated = True
-        if present is not None and not is_changed and present.permissions != permissions:
-            self.restore(self.encode(content))
-        return present, is_changed
+        if present is None:
+            return None, "missing"
+        if is_changed:
+            return present, "content"
+        return present, "none" if present.permissions == permissions else "permissions"
 
     def stage(self, file: PresentFile) -> None:
         """Call `commit` or `discard` afterwards."""

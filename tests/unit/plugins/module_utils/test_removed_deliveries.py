@@ -34,5 +34,5 @@ def test_stopped_unit_holds_up_no_removal() -> None:
 
 def test_task_is_blamed_only_for_its_own_units_that_worked_before_it() -> None:
     found = [{"name": "own", "units_down": ["a"]}, {"name": "down before", "units_down": ["b"]}, {"name": "other", "units_down": ["c"]}, {"name": "old"}]
-    request = Request("", "", "", {}, (), {}, ["own", "down before", "old"], True, units_down=["b"])
+    request = Request("", "", "", {}, (), {}, ["own", "down before", "old"], 120, units_down=["b"])
     assert list_broken(json.dumps({"deliveries": found}), request) == found[:1]

@@ -92,9 +92,14 @@ def check(
 
 
 def _list_installed(plan: Plan) -> set[str]:
-    """Only root may read the state. For other users, all deliveries count as installed, which turns some errors into warnings."""
+    """Return the deliveries that the service has already. One that names another unit counts as new.
+
+    Only root may read the state. For other users, all deliveries count as installed, which turns some errors into warnings.
+    """
     with suppress(NotAllowed), _reading_state():
-        return set(read_state(plan.state_file).deliveries)
+        state = read_state(plan.state_file)
+        with_known_unit = {each.name for each in plan.deliveries if not each.action or each.action.unit in state.units}
+        return with_known_unit & state.deliveries.keys()
     return {each.name for each in plan.deliveries}
 
 

@@ -81,11 +81,11 @@ def test_fallback_has_the_earlier_deliveries_with_their_owners() -> None:
     assert (planned.changed, planned.fallback["document"]) == (["u.service:a", "u.service:d"], host.read(paths.PLAN_FILE))
 
 
-def test_list_waits_only_for_a_new_credential_that_restarts_its_unit() -> None:
-    given = [{"credential": "a", "value": "billing/db/password", "unit": "u", "restart": "u"}]
+def test_run_waits_for_the_whole_watch_of_a_new_credential() -> None:
+    given = [{"credential": "a", "value": "billing/db/password", "unit": "u", "restart": "u", "settle": "10m"}]
     restarting = Request(read_deliveries(given, [])[0], {}, "servers", is_list=True)
     changes = [plan_change(restarting, apply()), plan_change(restarting, apply(LIST)), plan_change(LIST, apply())]
-    assert [each.request.waits_for_units for each in changes] == [True, False, False]
+    assert [each.request.unit_seconds for each in changes] == [1620, 120, 120]
 
 
 def test_entry_that_has_never_worked_is_not_in_the_fallback() -> None:

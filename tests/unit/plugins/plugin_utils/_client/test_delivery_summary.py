@@ -2,11 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The last line of the report of deliveries covers only the hosts that have answered."""
+"""The end of the report of deliveries covers only the hosts that have answered, and calls no failure a success."""
 
 from __future__ import annotations
 
+import json
+
+import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.report import report_lines
+from ansible_collections.holdfast.sso.plugins.plugin_utils._final_report import make_report
 
 
 def test_silent_server_without_a_row_is_named() -> None:
@@ -16,3 +20,19 @@ def test_silent_server_without_a_row_is_named() -> None:
         "m2": {"group_names": ["sso_servers"], "__sso_client_deliveries": {"reachable": False}},
     }
     assert report_lines(hosts=list(hostvars), remaining=list(hostvars), hostvars=hostvars)[-1].endswith("from tasks: m2")
+
+
+@pytest.mark.parametrize(
+    ("is_site", "state", "units_down", "fails"),
+    [
+        (True, "unit-failed", ["a.service"], True),
+        (True, "unit-failed", [], False),
+        (True, "pending", ["a.service"], False),
+        (False, "unit-failed", ["a.service"], False),
+    ],
+)
+def test_site_fails_if_a_change_has_left_a_unit_down(is_site: bool, state: str, units_down: list[str], fails: bool) -> None:
+    delivery = {"name": "/etc/a", "state": state, "versions": {}, "newest": {}, "detail": "a.service has failed", "units_down": units_down}
+    hostvars = {"web1": {"__sso_client_deliveries": {"status": json.dumps({"is_running": True, "outage": "", "deliveries": [delivery]})}}}
+    report = make_report(groups={}, hosts=["web1"], remaining=["web1"], hostvars=hostvars, is_site=is_site, is_strict=False)
+    assert report["errors"] == (["web1: /etc/a: a.service has failed"] if fails else [])
