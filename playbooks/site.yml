@@ -26,6 +26,27 @@
       changed_when: false
       when: "'sso_cluster' not in group_names and 'agent' in _sso_checked.parts"
 
+# The role client checks a client again before its own upgrade, because it may be upgraded later than the servers.
+- name: Refuse an upgrade that would stop a delivery
+  hosts: &deliverers "{{ '!all' if _sso_leaves_clients_out | default(false) else groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: vars/connection.yml
+  tasks:
+    - name: Ask no client unless this run upgrades a server
+      ansible.builtin.meta: end_play
+      when: >-
+        not '_client.upgrade.is_lenient' | holdfast.sso._decide(
+          builds=groups['sso_servers'] | map('extract', hostvars, ['__sso_info', 'host', 'current']) | select('defined'))
+
+    - name: Refuse an upgrade that would stop a delivery
+      ansible.builtin.include_role:
+        name: holdfast.sso.client
+        tasks_from: check_upgrade
+        rolespec_validate: false  # the role checks its variables later, with better messages
+
 - name: In a cluster topology, form the cluster
   ansible.builtin.import_playbook: cluster/form.yml
 
@@ -101,7 +122,7 @@
         name: holdfast.sso.monitoring
 
 - name: Set the clients up, and deliver secrets
-  hosts: "{{ '!all' if _sso_leaves_clients_out | default(false) else groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  hosts: *deliverers
   become: true
   strategy: linear
   gather_facts: false

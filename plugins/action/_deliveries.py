@@ -2,16 +2,17 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""For the role client: reads the deliveries of a host, or gives it the list of servers and the entries of sso_deliveries."""
+"""For the role client: reads the deliveries of a host, checks them before an upgrade, or gives it the list of servers and the entries of sso_deliveries."""
 
 from __future__ import annotations
 
+import json
 import shlex
 import tomllib
 import typing as t
 
-from ansible.errors import AnsibleConnectionFailure
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE, SSOCTL, parse_status
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, CREDENTIALS_DIRECTORY, PLAN_FILE, SSOCTL, parse_status
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
     REFUSED,
     DeliveryAction,
@@ -22,14 +23,16 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry, Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import document_entry
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import is_lenient, list_staying, make_script
 from ansible_collections.holdfast.sso.plugins.plugin_utils._login import UNFINISHED_LOGIN, ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
 
 SPEC = {
-    "act": {"type": "str", "choices": ["read", "apply", "mock"], "required": True},
+    "act": {"type": "str", "choices": ["read", "check_upgrade", "apply", "mock"], "required": True},
     "deliveries": {"type": "list", "elements": "dict"},
     "metrics_directory": {"type": "str", "default": ""},
     # For `read`: why an earlier task of this run could not connect to the host.
@@ -57,6 +60,8 @@ class ActionModule(DeliveryAction):
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         if options["act"] == "mock":
             return self._mock_list(options["deliveries"] or [], task_vars or {})
+        if options["act"] == "check_upgrade":
+            return {"changed": False, "misfits": self._find_misfits(options["deliveries"], task_vars or {})}
         if options["connection_error"] and not UNFINISHED_LOGIN.search(options["connection_error"]):  # a slow host gets another chance
             return {"changed": False, "reachable": False, "msg": options["connection_error"]}
         return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
@@ -65,6 +70,33 @@ class ActionModule(DeliveryAction):
         directories = list_template_directories(task_vars.get("inventory_dir") or "", task_vars["ansible_search_path"])
         deliveries, errors = read_deliveries(entries, directories)
         return refusal(errors, REFUSED) if errors else self.deliver_mock_values(deliveries, (), task_vars) or {"changed": False}
+
+    def _find_misfits(self, entries: list[object] | None, task_vars: dict[str, t.Any]) -> list[str]:
+        """Describe each value that the host delivers now, and that this release would refuse.
+
+        A host that cannot be checked stops no run, because that run may be needed to repair it. Its files stay in any case.
+        """
+        name = task_vars["inventory_hostname"]
+        try:
+            host = ask_patiently(self, self.read_host, task_vars)
+            if PLAN_FILE not in host.files or not is_lenient(builds=[host.build]):
+                return []
+            script = make_script(list_staying(host.read_document(), self._render_list(entries, task_vars)))
+            found = json.loads(self.run_script(script))
+        except (AnsibleError, ValueError) as error:
+            found = {"misfits": [], "problem": " ".join(str(error).split())}
+        if found["problem"]:
+            self._display.warning(f"{name}: it is not known whether this release accepts the values of its deliveries ({found['problem']})")
+        return [f"{name}: {each}" for each in found["misfits"]]
+
+    def _render_list(self, entries: list[object] | None, task_vars: dict[str, t.Any]) -> list[Entry] | None:
+        """Return sso_deliveries in the form of deliveries.json. Return None if it is not set, or if the run will refuse it."""
+        directories = list_template_directories(task_vars.get("inventory_dir") or "", task_vars["ansible_search_path"])
+        deliveries, errors = read_deliveries(entries or [], directories)
+        if entries is None or errors:
+            return None
+        texts = self.render_templates(deliveries)
+        return [document_entry(each, texts.get(each["dest"], ""), CREDENTIALS_DIRECTORY) for each in deliveries]
 
     def _make_config(self, host: Host, task_vars: dict[str, t.Any]) -> str:
         """Return the new content of the host's client.toml, with the servers of the inventory.
