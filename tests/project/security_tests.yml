@@ -139,8 +139,9 @@ a certificate that the environment's CA has issued, with its private key:
     - api/test_callers.py::test_program_with_the_name_of_a_server_gets_no_keyring
 a certificate that the environment's CA has issued, with its private key, and a connection to the event listener:
   can:
-    - molecule/monitoring/tests/test_rulebook.py::test_mode_ask_promotes_once_and_only_after_the_approval
+    - molecule/monitoring/tests/test_rulebook.py::test_false_alert_changes_nothing
   cannot:
+    - molecule/monitoring/tests/test_rulebook.py::test_mode_ask_promotes_once_and_only_after_the_approval
     - molecule/monitoring/tests/test_rulebook.py::test_false_alert_changes_nothing
 notifications that somebody receives, or reads in the traffic to an http:// webhook:
   can:

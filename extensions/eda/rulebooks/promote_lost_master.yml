@@ -2,6 +2,7 @@
 # Receives events from Alertmanager, or from ssod's own webhook, when the master is lost, and runs a playbook that reacts. See
 # docs/operations/event-driven-promotion.md.
 # Only clients with a certificate of the environment's CA are accepted. The playbook also checks every report itself.
+# The source does not say which certificate has sent a message. So no message approves anything, and nothing of it reaches the playbook's options.
 - name: React to a lost master
   hosts: all
   gather_facts: false
@@ -27,20 +28,8 @@
         run_playbook:
           name: holdfast.sso.answer_lost_master
           extra_vars:
-            <<: &told
-              sso_event_environment: "{{ sso_environment }}"
-              sso_event_directory: "{{ sso_event_directory }}"
-              sso_event_notify: "{{ sso_event_notify }}"
+            sso_event_environment: "{{ sso_environment }}"
+            sso_event_directory: "{{ sso_event_directory }}"
+            sso_event_notify: "{{ sso_event_notify }}"
             sso_event_mode: "{{ sso_event_mode }}"
             sso_event_grace: "{{ sso_event_grace }}"
-
-    - name: A person approves the open promotion
-      condition: event.payload.promote == "yes" and event.payload.environment == vars.sso_environment
-      action:
-        run_playbook:
-          name: holdfast.sso.answer_lost_master
-          extra_vars:
-            <<: *told
-            sso_event_mode: promote
-            sso_event_grace: 0
-            sso_expected_epoch: "{{ event.payload.epoch }}"

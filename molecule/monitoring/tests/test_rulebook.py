@@ -147,9 +147,10 @@ def test_mode_ask_promotes_once_and_only_after_the_approval(env: Environment, pr
         assert epoch(env) == before
 
         approval = {"promote": "yes", "environment": listener.variables()["sso_environment"], "epoch": before}
-        assert listener.post(approval) == 0
-        wait_for(lambda: epoch(env) > before and prometheus.value("sum(ssod_master_active)") == 1, f"{new} is promoted")
-        post_and_wait(listener, approval)
-        assert epoch(env) == before + 1
+        post_and_wait(listener, approval, listener.alert())
+        assert epoch(env) == before
+    env.run_playbook("promote_master", "-e", f"sso_new_master={new}", "-e", f"sso_expected_epoch={before}")
+    wait_for(lambda: prometheus.value("sum(ssod_master_active)") == 1, f"{new} is promoted")
+    assert epoch(env) == before + 1
     env.boot(old)
     prometheus.wait_until_healthy()

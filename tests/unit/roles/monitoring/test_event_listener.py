@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 from cryptography import x509
 
 
@@ -31,3 +32,12 @@ def test_the_certificate_of_the_listener_has_its_address(tmp_path: pathlib.Path)
     certificate = x509.load_pem_x509_certificate((tmp_path / "events/tls/server.pem").read_bytes())
     names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     assert [str(name.value) for name in names] == ["control", "events.example.com", "192.0.2.5"]
+
+
+def test_no_message_decides_what_the_playbook_may_do() -> None:
+    """Every holder of a certificate of the CA can send a message."""
+    (ruleset,) = yaml.safe_load((pathlib.Path(__file__).parents[4] / "extensions/eda/rulebooks/promote_lost_master.yml").read_text(encoding="utf-8"))
+    for rule in ruleset["rules"]:
+        options = rule["action"]["run_playbook"]["extra_vars"]
+        assert options["sso_event_mode"] == "{{ sso_event_mode }}"
+        assert "event." not in str(options)
