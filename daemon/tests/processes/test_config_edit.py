@@ -93,6 +93,15 @@ def test_change_of_another_field_is_shown_and_kept(app: App, edit: Edit, tmp_pat
     assert app.values() == {"host": "ours", "password": "theirs"}
 
 
+def test_configuration_that_is_deleted_meanwhile_stays_deleted(app: App, edit: Edit) -> None:
+    delete = shlex.join(
+        [sys.executable, "-m", "ssod.cli", "--socket", app.server.socket, "config", "delete", app.name, "prod", "--yes"]
+    )
+    shown, printed = edit(f'sed -i s/db1/ours/ "$1"; {delete}', "true", code=1)
+    assert len(shown) == 1 and "somebody has deleted APP/prod meanwhile" in printed
+    app.ssoctl("config get APP prod", 4)
+
+
 def test_change_of_the_same_field_needs_a_choice(app: App, edit: Edit, tmp_path: Path) -> None:
     other = put_meanwhile(app, tmp_path, {"host": "theirs", "password": CANARY})
     shown, printed = edit(f'sed -i s/db1/ours/ "$1"; {other}', "true", "true", code=2)

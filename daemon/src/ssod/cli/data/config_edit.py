@@ -105,6 +105,11 @@ class ConfigEdit:
             if problem.name != "version-conflict":
                 raise
             base, (self._version, self._stored) = self._stored, self._read()
+            if not self._version:
+                raise CommandRefused(
+                    f"nothing was changed: somebody has deleted {self._title} meanwhile",
+                    next_step="see `ssoctl config history`. `ssoctl config undelete` brings it back",
+                ) from None
             raise _Conflict(*merge_values(base, values, self._stored)) from None
         if spaced := [field for field, value in values.items() if value != self._stored.get(field) and has_copy_paste_error(value)]:
             warn(f"these values include surrounding spaces, curly quotes or an invisible character: {', '.join(spaced)}")

@@ -48,7 +48,7 @@ class Editor:
 
 @contextmanager
 def open_editor(file_name: str) -> Iterator[Editor]:
-    """Yield an Editor whose file is in a private directory, in memory if possible, and remove the directory afterwards.
+    """Yield an Editor whose file is in a private directory, in memory, and remove the directory afterwards.
 
     The editor's own swap and backup files usually go beside the file, and so are removed with it.
     """
@@ -58,6 +58,8 @@ def open_editor(file_name: str) -> Iterator[Editor]:
                 directory = stack.enter_context(scratch_directory("ssoctl-", parent))
                 break
         else:
-            directory = stack.enter_context(scratch_directory("ssoctl-"))
-            warn(f"this host has no directory in memory, so the values are in {directory} while you edit them")
+            raise CommandRefused(
+                "this host has no directory in memory, so the editor would write the values to a disk",
+                next_step="name a directory in XDG_RUNTIME_DIR, or use `ssoctl config put --ask FIELD`",
+            )
         yield Editor(directory / file_name)
