@@ -27,8 +27,10 @@ from ssod.client import (
     Client,
     Config,
     ConfigNotFound,
+    HoldfastError,
     NotAllowed,
     Problem,
+    RollbackIncomplete,
     RollbackRefused,
     TicketRejected,
     Unreachable,
@@ -205,6 +207,20 @@ def test_client_follows_the_pages_of_a_rollback_and_of_changes(client: Any, m1: 
     assert [each.action for each in client.rollback_application(name, created).entries] == ["delete"] * 1001
     with pytest.raises(BadRequest):
         client.rollback_application(name, created.replace(tzinfo=None))
+
+
+def test_client_raises_if_a_rollback_skips_an_entry(client: Any, m1: Server) -> None:
+    name = uuid.uuid4().hex
+    m1.ok("PUT", f"/v1/applications/{name}", {"fields": FIELDS})
+    client.put_config(name, "db", {"password": "right"})
+    time = next(iter(client.changes(name))).time
+    for config in ("db", "later"):
+        client.put_config(name, config, {"password": "wrong"})
+    client.destroy(name, "db", [1])
+    with pytest.raises(HoldfastError, match=r"1 skipped\. The first: db: version 1 was destroyed") as raised:
+        client.rollback_application(name, time)
+    assert isinstance(raised.value, RollbackIncomplete)
+    assert [each.action for each in raised.value.result.entries] == ["skip", "delete"]
 
 
 def test_client_over_tls_has_the_rights_of_its_certificate(make: ClientFactory, m1: Server, tmp_path: Path) -> None:

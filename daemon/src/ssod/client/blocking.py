@@ -267,11 +267,13 @@ class Client:
         return self._call(history.destroy(application, kind, name, versions, dry_run=dry_run))
 
     def rollback_application(self, application: str, to: datetime | str, *, dry_run: bool = False) -> RestoredApplication:
-        """Undo all changes after this time, which needs a zone. After an error, call it again to do the rest."""
+        """Undo all changes after this time, which needs a zone. Raises RollbackIncomplete if it skips something. After another
+        error, call it again to do the rest.
+        """
         return self._restore_application(application, history.format_time(to), dry_run=dry_run)
 
     def undelete_application(self, application: str, *, dry_run: bool = False) -> RestoredApplication:
-        """Bring back a deleted application with its data. After an error, call it again to do the rest."""
+        """Bring back a deleted application with its data. Its errors are those of `rollback_application`."""
         return self._restore_application(application, None, dry_run=dry_run)
 
     def _restore_application(self, application: str, to: str | None, *, dry_run: bool) -> RestoredApplication:

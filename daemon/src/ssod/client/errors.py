@@ -3,6 +3,7 @@
 HoldfastError
 ├── Unreachable              no answer at all
 ├── NotUnderstood            an answer that is not from ssod, or that is from another version
+├── RollbackIncomplete       a rollback or an undelete of an application has skipped something
 └── Problem                  a refusal by ssod
     ├── Refused         409  ConfigDeleted, NoCredentials, RollbackRefused, VersionConflict
     ├── Rejected        422  CiphertextRejected, UnknownKeyId, TicketRejected
@@ -19,6 +20,8 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from typing import Any, ClassVar
+
+from .answers import RestoredApplication
 
 
 class HoldfastError(Exception):
@@ -46,6 +49,15 @@ def unreachable(error: Exception, seconds: float, *, perhaps_done: bool) -> Unre
 
 class NotUnderstood(HoldfastError):
     pass
+
+
+class RollbackIncomplete(HoldfastError):
+    """A part of an application cannot come back. `result` says which, and what has come back."""
+
+    def __init__(self, result: RestoredApplication) -> None:
+        skipped = [*result.problems, *(f"{each.name}: {each.problem}" for each in result.entries if each.action == "skip")]
+        super().__init__(f"not everything can be brought back: {len(skipped):,} skipped. The first: {skipped[0]}")
+        self.result = result
 
 
 class Problem(HoldfastError):

@@ -10,6 +10,7 @@ from typing import Any, Literal, TypeVar
 from urllib.parse import urlencode
 
 from .answers import Change, Destroyed, RestoredApplication, RestoredEntry, Version
+from .errors import RollbackIncomplete
 from .exchange import Request, api_path
 
 T = TypeVar("T")
@@ -51,11 +52,15 @@ def restore_application(
 
 
 def join_pages(pages: Sequence[RestoredApplication]) -> RestoredApplication:
-    return RestoredApplication(
+    """Raises RollbackIncomplete if something was skipped."""
+    result = RestoredApplication(
         tuple(each for page in pages for each in page.changes),
         tuple(each for page in pages for each in page.problems),
         tuple(each for page in pages for each in page.entries),
     )
+    if not result.is_complete:
+        raise RollbackIncomplete(result)
+    return result
 
 
 def list_changes(application: str | None, since: datetime | str | None, after: str | None) -> Request[Page[list[Change]]]:
