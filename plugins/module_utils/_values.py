@@ -43,6 +43,6 @@ def secret_values_body(module: SsoModule, option: str, unmasked: t.Collection[st
     if module.params[option] is None:
         return {}
     values = require_text_values(option, module.pop_secret_values(option, unmasked))
-    for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
-        module.warn(f"{name} is an SSH key without its final newline, which OpenSSH cannot load: pass rstrip=false to the lookup file")
+    if keys := sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
+        raise SsodError("invalid-value", f"OpenSSH cannot load a key without its final newline: {', '.join(keys)}", "pass rstrip=false to the lookup file")
     return {option: values}

@@ -19,7 +19,7 @@ description:
   - Creates, replaces or deletes one configuration of an affiliate application. Its values are encrypted under the master secret.
   - The server compares the values and returns the names of the changed fields. It never returns a value, not even in check mode.
   - If somebody else writes the same configuration at the same time, the task does not overwrite it. With O(merge), both changes are kept.
-  - The task warns when it removes a masked field, when it overwrites a rollback or a changed password, and when it generates a field that was removed.
+  - The task fails before it loses a value that may be in use, see O(data_loss).
 extends_documentation_fragment:
   - holdfast.sso._ssod
   - holdfast.sso._ssod.attributes
@@ -85,6 +85,15 @@ options:
     type: str
     choices: [present, absent]
     default: present
+  data_loss:
+    description:
+      - What to do if the task would remove a masked field, overwrite a changed password or a rollback, generate a field that was removed,
+        or delete a configuration that a systemd unit loads.
+      - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
+    type: str
+    choices: [refuse, accept]
+    default: refuse
+    version_added: 0.6.0
 seealso:
   - module: holdfast.sso.application
   - module: holdfast.sso.application_config_info
@@ -166,11 +175,11 @@ new_dates:
   version_added: 0.3.0
 """
 
-import contextlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_loss
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
 
@@ -184,7 +193,9 @@ SPEC: dict[str, t.Any] = {
     "merge": {"type": "bool", "default": False},
     "update": {"type": "str", "choices": ["always", "on_create"], "default": "always"},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+    "data_loss": DATA_LOSS_OPTION,
 }
+HOW_TO_KEEP_VALUES = "to keep a value, leave it out of the task and set merge: true, or set update: on_create. `ssoctl config rollback` brings back an old one"
 NO_CONFIG_CHANGES: Fields = {"added": [], "changed": [], "removed": []}
 
 
@@ -230,12 +241,6 @@ def plan_config_deletion(before: Fields) -> ChangePlan:
     return ChangePlan(before["state"] != "absent", {**pick_fields(before, ("application", "name")), "state": "absent"})
 
 
-def activated_fields(versions: t.Sequence[Fields], fields: t.Iterable[str]) -> list[str]:
-    """Those of the fields whose last change was the activation of a pending value. `versions` are newest first."""
-    changes = [each["written"]["fields"] for each in versions if each["written"]]
-    return [field for field in fields if "the target" in next((names for names in changes if field in names), ())]
-
-
 class ConfigChange:
     """A change of one configuration. The daemon compares the values, so stored values are never read here."""
 
@@ -243,6 +248,7 @@ class ConfigChange:
         self._module = module
         self._application, self._name = module.params["application"], module.params["name"]
         self._address = ("applications", self._application, "config", self._name)
+        self._refuses_loss = module.params["data_loss"] == "refuse"
         self.new_dates: list[str] = []
         self._read()
 
@@ -255,8 +261,20 @@ class ConfigChange:
         if self._application_exists and self.before["state"] == "absent" and self._is_in_local_copy():
             self.before = {**self.before, "state": "present"}
         plan = plan_config_deletion(self.before)
+        if plan.changed and self._refuses_loss:
+            self._require_no_units()
         self._module.apply_plan(plan, lambda: self._module.api.delete(*self._address))
         return plan, {**NO_CONFIG_CHANGES, "removed": self.before.get("fields", [])}
+
+    def _require_no_units(self) -> None:
+        grants = self._module.api.get("applications", self._application, "unit-credentials")["unit_credentials"]
+        if units := [f"{each['unit']} loads {each['field']} as {each['credential']}" for each in grants if each["config"] == self._name]:
+            raise SsodError(
+                "data-loss",
+                f"units cannot start without {self._application}/{self._name}, so it was not deleted",
+                "remove their grants first. If you mean it, say data_loss: accept",
+                units,
+            )
 
     def _is_in_local_copy(self) -> bool:
         """After a restore of the database, the servers still serve a lost configuration, but the list lacks it."""
@@ -283,9 +301,6 @@ class ConfigChange:
             if "if_version" in (body or ()) and (any(response["changes"].values()) or response.get("new_dates")):
                 raise
         self.new_dates = response.get("new_dates", [])
-        with contextlib.suppress(SsodError):  # the change is made, so a failed read must not fail the task
-            self._warn_of_losses(response["changes"])
-            self._warn_of_second_values(rules.keys() & response["changes"]["added"])
         return plan_config_write(self.before, response, body or {}), response["changes"]
 
     def _put(self, body: Fields | None, *, dry_run: bool) -> Fields:
@@ -296,40 +311,13 @@ class ConfigChange:
             absent = f"configuration {self._name}" if self._application_exists else f"application {self._application}"
             self._module.warn(f"the {absent} is absent: check mode expects an earlier task to create it")
             return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
+        if self._refuses_loss and self.before["state"] == "present":
+            preview = self._module.api.put(*self._address, body=body, dry_run=True)
+            generated = set(body.get("generate", ())).intersection(preview["changes"]["added"])
+            require_no_loss(self._module.api, self._address, preview["changes"], generated, HOW_TO_KEEP_VALUES)
+            if dry_run:
+                return preview
         return self._module.api.put(*self._address, body=body, dry_run=dry_run)
-
-    def _warn_of_losses(self, changes: Fields) -> None:
-        if self.before["state"] == "absent" or not (changes["changed"] or changes["removed"]):
-            return
-        module, entry, version = self._module, f"{self._application}/{self._name}", self.before["version"]
-        undo = "" if module.check_mode else f" To undo this: ssoctl config rollback {self._application} {self._name} --to {version}"
-        fields = module.api.get("applications", self._application)["fields"] if changes["removed"] else ()
-        if masked := [each["name"] for each in fields if each["masked"] and each["name"] in changes["removed"]]:
-            module.warn(f"this task removes masked fields from {entry}: {', '.join(masked)}. To keep fields that it does not name, set merge: true.{undo}")
-        versions = module.api.get(*self._address, "history")["versions"]
-        if activated := activated_fields([each for each in versions if each["version"] <= version], changes["changed"]):
-            module.warn(
-                f"this task overwrites {', '.join(activated)} of {entry}, which a change of password has set in its target too. To keep such a"
-                f" value, leave it out of the task and set merge: true, or set update: on_create.{undo}"
-            )
-        for each in versions:
-            written = each["written"] or {}
-            if each["version"] == version and written.get("action") == "rollback":
-                module.warn(
-                    f"this task overwrites the rollback of {entry} that {written['caller']} made at {written['time']}. To keep a rollback, change"
-                    f" the values in the task, or set update: on_create.{undo}"
-                )
-
-    def _warn_of_second_values(self, generated: t.Collection[str]) -> None:
-        """A target may still expect the value of a field that was removed by accident."""
-        versions = self._module.api.get(*self._address, "history")["versions"] if generated and self.before["state"] == "present" else []
-        for newer, older in zip(versions, versions[1:]):
-            if older["state"] == "kept" and (removed := sorted(set(generated).intersection((newer["written"] or {}).get("removed", ())))):
-                self._module.warn(
-                    f"this task generates a new value for {', '.join(removed)}, which version {newer['version']} has removed. If the old one is in use:"
-                    f" ssoctl config rollback {self._application} {self._name} --to {older['version']}"
-                )
-                return
 
 
 def list_unmasked_fields(module: SsoModule) -> list[str]:

@@ -73,6 +73,14 @@ options:
     type: str
     choices: [present, absent]
     default: present
+  data_loss:
+    description:
+      - What to do if the task would remove a masked credential, or overwrite a rollback.
+      - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
+    type: str
+    choices: [refuse, accept]
+    default: refuse
+    version_added: 0.6.0
 seealso:
   - module: holdfast.sso.application
   - module: holdfast.sso.credential_mapping_info
@@ -155,6 +163,7 @@ changes:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_loss
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
@@ -182,6 +191,7 @@ SPEC: dict[str, t.Any] = {
     "ciphertexts": {"type": "dict", "no_log": False},
     "disabled_by_administrator": {"type": "bool"},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+    "data_loss": DATA_LOSS_OPTION,
 }
 
 
@@ -250,7 +260,13 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
     if module.check_mode and before["state"] == "absent" and module.api.find("applications", application) is None:
         module.warn(f"the application {application} is absent: check mode expects an earlier task to create it")
         return predict_new_mapping_response(before, body)
-    return module.api.put("applications", application, "mappings", principal, body=body, dry_run=module.check_mode)
+    address = ("applications", application, "mappings", principal)
+    if module.params["data_loss"] == "refuse" and before["state"] == "present":
+        preview = module.api.put(*address, body=body, dry_run=True)
+        require_no_loss(module.api, address, preview["changes"], (), "give all credentials with their present values, or leave the option out")
+        if module.check_mode:
+            return preview
+    return module.api.put(*address, body=body, dry_run=module.check_mode)
 
 
 def main() -> None:

@@ -574,7 +574,7 @@ ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
     ("DELETE", "/v1/applications/([^/]+)", FakeSsod.delete_application),
     ("GET", "/v1/applications/([^/]+)/config", FakeSsod.list_configs),
     ("GET", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.get_config),
-    ("GET", "/v1/applications/([^/]+)/config/([^/]+)/history", FakeSsod.get_config_history),
+    ("GET", "/v1/applications/([^/]+)/(?:config|mappings)/([^/]+)/history", FakeSsod.get_config_history),
     ("PUT", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.put_config),
     ("DELETE", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.delete_config),
     *fake_mappings.ROUTES,

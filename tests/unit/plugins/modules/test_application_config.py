@@ -92,8 +92,8 @@ def test_module_does_not_read_stored_values(rig: Rig, ssod: FakeSsod) -> None:
 @pytest.mark.usefixtures("gateway")
 def test_update_does_not_overwrite_a_newer_version(rig: Rig, ssod: FakeSsod) -> None:
     """The module sends the version that it has read. If somebody else has written meanwhile, the task fails."""
-    rig.run("application_config", **GATEWAY, properties={"host": "h"})
-    assert [body["if_version"] for method, _target, body in ssod.calls if method == "PUT"] == [1]
+    rig.run("application_config", **GATEWAY, properties=PROPERTIES | {"host": "h"})
+    assert [body["if_version"] for method, _target, body in ssod.calls if method == "PUT"] == [1, 1]
     ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = Problem(409, "version-conflict")
     assert rig.run("application_config", **GATEWAY, properties={"host": "i"})["problem"] == "version-conflict"
 
@@ -193,12 +193,12 @@ def test_info_returns_an_empty_list_for_absent_objects(rig: Rig) -> None:
 
 
 @pytest.mark.usefixtures("payroll")
-@pytest.mark.parametrize(("end", "warned"), [("\n", False), ("", True)])
-def test_ssh_key_is_stored_as_given_with_a_warning_if_its_line_end_is_lost(rig: Rig, ssod: FakeSsod, end: str, warned: bool) -> None:
-    key = f"first\r\n{CANARY}\n-----END OPENSSH PRIVATE KEY-----{end}"
-    assert rig.run("application_config", **GATEWAY, properties={"password": key}).changed
-    assert ssod.state["configs"]["payroll", "gateway"]["properties"] == {"password": key}
-    assert ("rstrip=false" in rig.output) is warned
+def test_ssh_key_without_its_final_newline_is_refused(rig: Rig, ssod: FakeSsod) -> None:
+    key = f"first\r\n{CANARY}\n-----END OPENSSH PRIVATE KEY-----"
+    assert "rstrip=false" in rig.run("application_config", **GATEWAY, properties={"password": key})["next"]
+    assert ssod.state["configs"] == {}
+    assert rig.run("application_config", **GATEWAY, properties={"password": key + "\n"}).changed
+    assert stored(ssod) == {"password": key + "\n"}
     assert CANARY not in rig.output
 
 
@@ -241,32 +241,60 @@ def test_parallel_write_fails_the_task_only_if_it_would_be_overwritten(rig: Rig,
     assert (result.failed, result.get("changed", False), stored(ssod)) == (fails, False, {"host": "theirs", "password": CANARY})
 
 
-@pytest.mark.usefixtures("gateway")
-@pytest.mark.parametrize("check", [True, False])
-def test_task_warns_of_a_removed_masked_field_and_an_overwritten_rollback(rig: Rig, ssod: FakeSsod, check: bool) -> None:
-    written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
-    written |= {"action": "rollback", "version": 1, "restored": 1, "fields": [], "removed": [], "written_back_at": None, "former_version": None}
-    versions = [{"version": 1, "state": "kept", "written": written, "deleted": None, "destroyed": None}]
-    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = {**ssod.get_config_history("payroll", "gateway"), "versions": versions}
-    warnings = str(rig.run("application_config", check=check, **GATEWAY, properties={"port": "1"})["warnings"])
-    assert "removes masked fields from payroll/gateway: password." in warnings
-    assert "overwrites the rollback of payroll/gateway that user:anna made" in warnings
-    assert ("ssoctl config rollback payroll gateway --to 1" in warnings) != check
-
-
-@pytest.mark.usefixtures("gateway")
-def test_write_succeeds_if_the_history_cannot_be_read_afterwards(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Problem(503, "database-unavailable")
-    assert rig.run("application_config", **GATEWAY, properties={"host": "h"}).changed
-
-
-@pytest.mark.usefixtures("gateway")
-@pytest.mark.parametrize("state", ["kept", "destroyed"])
-def test_task_warns_if_the_history_has_a_value_for_a_generated_field(rig: Rig, ssod: FakeSsod, state: str) -> None:
-    written = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
-    written |= {"action": "change", "version": 2, "restored": None, "fields": ["port"], "removed": ["port"], "written_back_at": None, "former_version": None}
-    versions = [{"version": 2, "state": "current", "written": written}, {"version": 1, "state": state, "written": None}]
+def set_history(ssod: FakeSsod, *changes: dict[str, t.Any], older_state: str = "kept") -> None:
+    """`changes` are newest first."""
+    base = {"time": "2026-11-23T12:00:00Z", "application": "payroll", "kind": "config", "name": "gateway", "caller": "user:anna", "server": "m1"}
+    base |= {"action": "change", "restored": None, "removed": [], "written_back_at": None, "former_version": None}
+    versions = [
+        {"version": number, "state": "current" if number == len(changes) else older_state, "written": base | each | {"version": number}}
+        for number, each in zip(range(len(changes), 0, -1), changes, strict=True)
+    ]
     history = {**ssod.get_config_history("payroll", "gateway"), "versions": [{**each, "deleted": None, "destroyed": None} for each in versions]}
     ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = history
-    warnings = str(rig.run("application_config", **GATEWAY, generate=["port"]).get("warnings"))
-    assert ("ssoctl config rollback payroll gateway --to 1" in warnings) == (state == "kept")
+
+
+ACTIVATION = {"fields": ["password", "the target"]}
+NEW_PASSWORD = {"properties": {"password": "other"}, "merge": True}
+
+
+@pytest.mark.usefixtures("gateway")
+@pytest.mark.parametrize(
+    ("changes", "options", "loss"),
+    [
+        ([], {"properties": {"host": "h"}}, "the masked field password would be removed"),
+        ([{"fields": ["host"]}, ACTIVATION], NEW_PASSWORD, "password would lose the value that a change of password has set in its target too"),
+        ([{"fields": ["host"]}, {"fields": ["password"], "action": "rollback"}], NEW_PASSWORD, "password would lose the value that user:anna brought back"),
+        ([{"fields": ["port"], "removed": ["port"]}, {"fields": ["port"]}], {"generate": ["port"]}, "the one in version 1 may still be in use"),
+    ],
+)
+def test_task_fails_before_it_loses_a_value(rig: Rig, ssod: FakeSsod, changes: list[dict[str, t.Any]], options: dict[str, t.Any], loss: str) -> None:
+    set_history(ssod, *changes)
+    for check in (True, False):
+        result = rig.run("application_config", check=check, **GATEWAY, **options)
+        assert (result.failed, stored(ssod)) == (True, PROPERTIES)
+        assert loss in result["msg"]
+    assert rig.run("application_config", **GATEWAY, **options, data_loss="accept").changed
+
+
+@pytest.mark.usefixtures("gateway")
+def test_task_goes_on_if_no_value_in_use_is_lost(rig: Rig, ssod: FakeSsod) -> None:
+    set_history(ssod, ACTIVATION)
+    assert rig.run("application_config", **GATEWAY, properties={"host": "h"}, merge=True).changed
+    set_history(ssod, {"fields": ["password"]}, ACTIVATION)
+    assert rig.run("application_config", **GATEWAY, **NEW_PASSWORD).changed
+    set_history(ssod, {"fields": ["port"], "removed": ["port"]}, {"fields": ["port"]}, older_state="destroyed")
+    assert rig.run("application_config", **GATEWAY, generate=["port"]).changed
+
+
+@pytest.mark.usefixtures("gateway")
+def test_task_writes_nothing_if_the_history_cannot_be_read(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.overrides["GET /v1/applications/payroll/config/gateway/history"] = Problem(503, "database-unavailable")
+    assert (rig.run("application_config", **GATEWAY, **NEW_PASSWORD).failed, stored(ssod)) == (True, PROPERTIES)
+
+
+@pytest.mark.usefixtures("gateway")
+def test_configuration_that_a_unit_loads_is_deleted_only_with_consent(rig: Rig, ssod: FakeSsod) -> None:
+    assert rig.run("unit_credential", application="payroll", unit="job.service", credential="pw", config="gateway", field="password").changed
+    assert rig.run("application_config", **GATEWAY, state="absent").get("conditions") == ["job.service loads password as pw"]
+    assert stored(ssod) == PROPERTIES
+    assert rig.run("application_config", **GATEWAY, state="absent", data_loss="accept").changed

@@ -58,8 +58,8 @@ def test_a_mapping_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     ("options", "changes", "fields"),
     [
         ({"credentials": {"password": CANARY + "-new"}}, {"changed": ["password"]}, ["password (changed)"]),
-        ({"credentials": {"pin": "1234"}}, {"added": ["pin"], "removed": ["password"]}, ["pin (added)"]),
-        ({"credentials": {}}, {"removed": ["password"]}, []),
+        ({"credentials": {"pin": "1234"}, "data_loss": "accept"}, {"added": ["pin"], "removed": ["password"]}, ["pin (added)"]),
+        ({"credentials": {}, "data_loss": "accept"}, {"removed": ["password"]}, []),
         ({"external_id": "A0815"}, {"mapping": ["external_id"]}, ["password"]),
         ({"position": 3}, {"mapping": ["position"]}, ["password"]),
         ({"disabled_by_administrator": True}, {"mapping": ["disabled_by_administrator"]}, ["password"]),
@@ -75,7 +75,7 @@ def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, options: dict[str, t.A
     assert result["changes"] == {"added": [], "changed": [], "removed": [], "mapping": [], **changes}
     assert result["diff"]["after"]["fields"] == fields
     after = ssod.state["mappings"]["gateway", "user:alice"]
-    assert {name for name in before if before[name] != after[name]} == {*options, "version"}
+    assert {name for name in before if before[name] != after[name]} == {*options.keys() - {"data_loss"}, "version"}
     assert next(body for method, _target, body in ssod.calls if method == "PUT")["if_version"] == 1
     assert CANARY not in rig.output
 
@@ -184,3 +184,14 @@ def test_info_returns_an_empty_list_for_absent_objects(rig: Rig) -> None:
     assert rig.run("credential_mapping_info", application="gateway", principal="user:bob")["mappings"] == []
     assert rig.run("credential_mapping_info", application="gateway", external_id="none")["mappings"] == []
     assert rig.run("credential_mapping_info", application="none")["mappings"] == []
+
+
+def test_masked_credential_is_removed_only_with_consent(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.generate()
+    rig.run("application", name="bank", type="individual", fields=[{"name": name, "masked": True} for name in ("password", "pin")])
+    mapping: dict[str, t.Any] = {"application": "bank", "principal": "user:ann", "external_id": "A"}
+    assert rig.run("credential_mapping", **mapping, credentials={"password": "first-one", "pin": "4711"}).changed
+    for check in (True, False):
+        result = rig.run("credential_mapping", check=check, **mapping, credentials={"password": "second-one"})
+        assert result.get("conditions") == ["the masked field pin would be removed"]
+    assert rig.run("credential_mapping", **mapping, credentials={"password": "second-one"}, data_loss="accept")["changes"]["removed"] == ["pin"]

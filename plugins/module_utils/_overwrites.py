@@ -1,0 +1,49 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this module util is **PRIVATE** to the collection. It can change at any time.
+
+"""Refuses a write of a configuration or mapping that would lose a value which may be in use."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+
+DATA_LOSS_OPTION: Fields = {"type": "str", "choices": ["refuse", "accept"], "default": "refuse"}
+# The activation of a pending value has this among the names of its changed fields.
+TARGET_CHANGE = "the target"
+
+
+def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated: t.Collection[str]) -> list[str]:
+    """A sentence for each field whose last change the write would undo. `versions` are newest first."""
+    replaced, sentences = {*changes["changed"], *changes["removed"]}, []
+    for field in sorted({*replaced, *generated}):
+        index = next((index for index, each in enumerate(versions) if each["written"] and field in each["written"]["fields"]), None)
+        if index is None:
+            continue
+        written, older = versions[index]["written"], versions[index + 1 :]
+        if field in generated:
+            if field in written["removed"] and older and older[0]["state"] == "kept":
+                sentences.append(f"{field} would get a new value, but the one in version {older[0]['version']} may still be in use")
+        elif TARGET_CHANGE in written["fields"]:
+            sentences.append(f"{field} would lose the value that a change of password has set in its target too")
+        elif written["action"] == "rollback":
+            sentences.append(f"{field} would lose the value that {written['caller']} brought back at {written['time']}")
+    return sentences
+
+
+def require_no_loss(api: SsodClient, address: t.Sequence[str], changes: Fields, generated: t.Collection[str], next_step: str) -> None:
+    """`address` is the path of an entry that exists. `changes` are those of a dry run, and `generated` the fields that would get a random value."""
+    if not (changes["changed"] or changes["removed"] or generated):
+        return
+    fields = api.get(*address[:2])["fields"] if changes["removed"] else ()
+    losses = [f"the masked field {each['name']} would be removed" for each in fields if each["masked"] and each["name"] in changes["removed"]]
+    losses += describe_overwrites(api.get(*address, "history")["versions"], changes, generated)
+    if losses:
+        raise SsodError(
+            "data-loss", f"{address[1]}/{address[-1]} would lose values, so nothing was changed", f"{next_step}. If you mean it, say data_loss: accept", losses
+        )
