@@ -1,7 +1,7 @@
 ---
-# ansible-playbook holdfast.sso.import_store -i INVENTORY [-e sso_store_file=FILE] [-e sso_store_host=HOST]
-# Adds the content of FILE to this environment: applications, encrypted values and members of roles. FILE comes from export_store.yml. Fails
-# if an entry already exists and is different, or if a value cannot be decrypted.
+# ansible-playbook holdfast.sso.import_store -i INVENTORY [-e sso_store_file=FILE] [-e sso_store_host=HOST] [-e sso_store_with_rights=true]
+# Adds the content of FILE to this environment: applications and encrypted values. FILE comes from export_store.yml. Fails
+# if an entry already exists and is different, if a value cannot be decrypted, or if it has left out a right.
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml
   vars:

@@ -28,6 +28,7 @@
         users: "{{ item.users }}"
         flags: "{{ item.flags | default({}) }}"
         fields: "{{ item.fields }}"
+        data_loss: accept  # the tests delete the applications, and create them again
       loop:
         - name: files
           type: config_store

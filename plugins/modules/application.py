@@ -84,8 +84,9 @@ options:
       masked:
         description:
           - Whether the field's values are left out when a configuration is shown.
+          - If you leave it out, a stored field stays as it is. A new field is masked if its name suggests a secret, such as V(password),
+            V(api_token) or V(key).
         type: bool
-        default: false
       label:
         description:
           - A name for people, shown instead of the field's name.
@@ -152,6 +153,7 @@ options:
       - What to do if stored data would be deleted. That can happen with O(state=absent), when you remove a field, with another O(type), or
         with lower limits in O(history).
       - V(refuse) fails and names the data. V(accept) deletes the data. M(holdfast.sso.history) brings it back while the O(history) keeps it.
+      - A new application with the name of a deleted one needs V(accept) too, because its users can decrypt the ciphertexts of that one.
     type: str
     choices: [refuse, accept]
     default: refuse
@@ -281,6 +283,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals, warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._secret_fields import is_masked_by_default
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
 
@@ -298,7 +301,7 @@ SPEC: dict[str, t.Any] = {
         "elements": "dict",
         "options": {
             "name": {"type": "str", "required": True},
-            "masked": {"type": "bool", "default": False},
+            "masked": {"type": "bool"},
             "label": {"type": "str", "default": ""},
         },
     },
@@ -335,6 +338,9 @@ def application_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[st
     somebody else has changed the application in the meantime.
     """
     body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in APPLICATION_BODY_DEFAULTS.items()}
+    # An ssod of release 0.5.0 takes a missing `masked` for false.
+    masks = {each["name"]: each["masked"] for each in before.get("fields", ())}
+    body["fields"] = [{**each, "masked": is_masked_by_default(each["name"], masks)} if each["masked"] is None else each for each in body["fields"]]
     if params["add_users"] or params["remove_users"]:
         body["users"] = exclude_principals(body["users"], params["remove_users"] or ())
         body["users"] += dict.fromkeys(exclude_principals(params["add_users"] or (), body["users"]))

@@ -20,6 +20,7 @@ description:
   - The task is about one entry if you give O(config) or O(principal), and otherwise about the whole application.
   - A rollback makes new versions, so you can undo it with another rollback. The module shows the names of fields, but no values.
   - A mapping that its own user has disabled or deleted stays disabled until this user enables it.
+  - A rollback gives no right back that was taken away since. It skips such a right, and names the command that gives it.
   - If a part of an application cannot come back, the module brings back the rest. Then the task fails and lists these parts in
     RV(ignore:conditions), in check mode too.
   - C(docs/guide/history.md) explains what the history keeps, and who may use it.
@@ -62,6 +63,7 @@ options:
   versions:
     description:
       - The versions to destroy. The current version is refused, so first write the new values or delete the entry.
+      - The task fails if another old version has one of their masked values, unless that value is still current. Name that version too.
     type: list
     elements: int
 seealso:
@@ -110,8 +112,8 @@ changes:
   sample: ["configuration gateway is rolled back to version 3: password"]
 same_values:
   description:
-    - The other versions of the configuration or mapping that share a masked value with a version that this run destroys. If that value has leaked,
-      destroy them too. The module also warns about them.
+    - The other versions of the configuration or mapping that share a masked value with a version that this run destroys. That value is still
+      current. If it has leaked, change it. The module also warns about them.
   returned: success, with O(state=destroyed)
   type: list
   elements: int

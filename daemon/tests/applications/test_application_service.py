@@ -284,7 +284,7 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: 
             with pytest.raises(ApplicationNotFound):
                 await m1.configs.get(ADMIN, "payroll", "in", reveal=False)
             assert [each.name for each in await m1.applications.list_visible(ADMIN.caller)] == ["app", "payroll"]
-            assert (await put(m1, without, dry_run=True))[1].changes == ["the deletion that was begun is completed"]
+            assert (await put(m1, without, accept=True, dry_run=True))[1].changes == ["the deletion that was begun is completed"]
 
         await twice(lambda use: use.put(ADMIN, without, None, accept_loss=True, dry_run=False), without_password)
         assert m1.application_repository.get("payroll").fields == FIELDS[:1]

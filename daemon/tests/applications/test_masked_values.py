@@ -49,9 +49,11 @@ def test_each_way_to_read_masks_audits_and_refuses_alike(run: Run) -> None:
         assert [action for _, action, _, _ in m1.audit.lines] == ["reveal configuration", "read configuration"] * len(ways)
         await define(m1, "store", enabled=False)
         for way in ways:
-            assert await read(m1, way, reveal=False) == {"host": "h"}
-            with pytest.raises(ApplicationDisabled):
-                await read(m1, way, reveal=True)
+            for reveal in (True, False):
+                with pytest.raises(ApplicationDisabled):
+                    await read(m1, way, reveal=reveal)
+        with pytest.raises(ApplicationDisabled):
+            await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=False)
         await m1.sso.set_enabled(ADMIN, enabled=False)
         for way in ways:
             with pytest.raises(SsoDisabled):

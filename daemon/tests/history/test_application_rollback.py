@@ -54,7 +54,7 @@ def test_rollback_undoes_a_bad_run_and_a_second_one_changes_nothing(on_servers: 
             await write(m1, name, {"host": name})
         grants.put(GRANT, dry_run=False)
         time = now()
-        await define(m1, "store", fields=FIELDS[:1], users=("user:eve",))
+        await define(m1, "store", fields=FIELDS[:1], users=("user:ann", "user:eve"))
         await write(m1, "in", {"host": "wrong"})
         await write(m1, "added", {"host": "h"})
         await m1.config_writer.delete(OWNER, "store", "deleted", dry_run=False)
@@ -63,7 +63,7 @@ def test_rollback_undoes_a_bad_run_and_a_second_one_changes_nothing(on_servers: 
         done = await roll_back(s1, "store", time)
         assert actions(plan) == actions(done) == {"added": "delete", "deleted": "undelete", "in": "rollback"}
         assert plan.changes == done.changes
-        assert "user:ann is added to the users" in done.changes
+        assert "user:eve is removed from the users" in done.changes
         assert [await read(s1, name) for name in ("in", "deleted", "untouched", "added")] == [
             (4, {"host": "h", "password": "right"}),
             (1, {"host": "deleted"}),

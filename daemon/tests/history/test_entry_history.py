@@ -111,7 +111,7 @@ def test_server_finds_a_wanted_version_before_its_notification_arrives(on_server
 
 
 def test_no_table_has_the_ciphertext_after_destroy(on_servers: OnServers) -> None:
-    """The answer names the other versions with the same password."""
+    """A password that another old version has too is destroyed only together with that version."""
 
     async def scenario(m1: Host, _: Host) -> None:
         await write(m1, "in", {"host": "h", "password": "leaked"})
@@ -121,11 +121,13 @@ def test_no_table_has_the_ciphertext_after_destroy(on_servers: OnServers) -> Non
         with m1.database.read_only_connection() as connection:
             ciphertexts += connection.scalars(select(t.old_version.c.envelope).filter_by(kind="config"))
         await write(m1, "in", {"host": "h", "password": "new"})
-        assert await m1.history.destroy(OWNER, config("in"), [1], dry_run=True) == ([1], [2], [])
+        with pytest.raises(RollbackRefused, match="same masked values"):
+            await m1.history.destroy(OWNER, config("in"), [1], dry_run=False)
+        assert await m1.history.destroy(OWNER, config("in"), [1, 2], dry_run=True) == ([1, 2], [], [])
         assert ciphertexts[-1] in all_stored_bytes(m1)
-        assert await m1.history.destroy(OWNER, config("in"), [1], dry_run=False) == ([1], [2], [])
+        assert await m1.history.destroy(OWNER, config("in"), [1, 2], dry_run=False) == ([1, 2], [], [])
         assert not [each for each in ciphertexts for cell in all_stored_bytes(m1) if each in cell]
-        assert await states(m1, config("in")) == {3: "current", 2: "kept", 1: "destroyed"}
+        assert await states(m1, config("in")) == {3: "current", 2: "destroyed", 1: "destroyed"}
         with pytest.raises(VersionNotFound, match="was destroyed"):
             await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)
 

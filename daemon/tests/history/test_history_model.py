@@ -104,9 +104,16 @@ class Model:
 
     async def destroy(self, host: Host, name: str, entry: ModelEntry) -> None:
         version = self.some_version(entry)
+        password = entry.values.get(version, {}).get("password")
+        same = [number for number, each in entry.values.items() if password and each.get("password") == password]
         if version == entry.current:
             with pytest.raises(RollbackRefused):
                 await host.history.destroy(OWNER, config(name), [version], dry_run=False)
+        elif len(same) > 1 and entry.current not in same:
+            with pytest.raises(RollbackRefused, match="same masked values"):
+                await host.history.destroy(OWNER, config(name), [version], dry_run=False)
+            assert (await host.history.destroy(OWNER, config(name), same, dry_run=False)).destroyed == sorted(same)
+            entry.values = {number: each for number, each in entry.values.items() if number not in same}
         elif version <= entry.newest:
             result = await host.history.destroy(OWNER, config(name), [version], dry_run=False)
             assert result.destroyed == ([version] if entry.values.pop(version, None) else [])

@@ -69,14 +69,14 @@ async def old_values(host: Host, number: int, *, reveal: bool) -> dict[str, str]
     return (await host.history.get_config_version(OWNER, "store", "in", number, reveal=reveal)).properties
 
 
-def test_disabled_application_reveals_no_version_and_disabled_sso_shows_none(on_servers: OnServers) -> None:
+def test_disabled_application_and_disabled_sso_show_no_version(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _: Host) -> None:
         await write_passwords(m1, "in", "old", "new")
         await define(m1, "store", enabled=False)
         for number in (1, 2):
-            with pytest.raises(ApplicationDisabled):
-                await old_values(m1, number, reveal=True)
-            assert await old_values(m1, number, reveal=False) == {"host": "h"}
+            for reveal in (False, True):
+                with pytest.raises(ApplicationDisabled):
+                    await old_values(m1, number, reveal=reveal)
         await define(m1, "store")
         await m1.sso.set_enabled(ADMIN, enabled=False)
         for reveal in (False, True):

@@ -13,7 +13,7 @@ from sqlalchemy import text
 from ssod.core.field_dates import Dates, FieldDate
 from ssod.core.generation import GenerationRule
 from ssod.core.pending import Claimant
-from ssod.core.restore import TARGET_STAYS
+from ssod.core.restore import PENDING_STAYS, TARGET_HAS_NEWER, TARGET_STAYS
 from ssod.db.records import BackupRecord
 from ssod.errors import (
     ConfigNotFound,
@@ -22,6 +22,7 @@ from ssod.errors import (
     PendingClaimed,
     PendingExists,
     PendingNotFound,
+    RollbackRefused,
     RowNotTrusted,
     VersionConflict,
 )
@@ -232,32 +233,35 @@ def test_claimed_value_and_its_date_outlast_a_rotation_of_the_master_secret(on_s
     on_servers(scenario)
 
 
-def test_rollback_says_that_the_target_stays_and_spares_a_pending_value(on_servers: OnServers) -> None:
+def test_rollback_undoes_a_changed_password_only_by_its_version_and_spares_a_pending_value(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _s1: Host) -> None:
         await write(m1, "db", OLD)
         before = now()
         await stage(m1)
         await activate(m1)
+        with pytest.raises(RollbackRefused, match="its target has a newer password"):
+            await m1.history.rollback(OWNER, config("db"), None, None, dry_run=False)
         await write(m1, "db", {"host": "other"}, merge=True)
         warnings = [(await m1.history.rollback(OWNER, config("db"), to, None, dry_run=True)).step.warning for to in (2, 1)]
         assert warnings == [None, TARGET_STAYS]
         await stage(m1)
         steps = [each.step for each in (await roll_back(m1, "store", before)).entries]
-        assert [(each.name, each.action, each.warning) for each in steps] == [
-            ("db", "rollback", TARGET_STAYS),
-            ("db.next", "skip", None),
-        ]
+        assert [(each.name, each.problem) for each in steps] == [("db", TARGET_HAS_NEWER), ("db.next", PENDING_STAYS)]
 
     on_servers(scenario)
 
 
-def test_destroy_names_the_history_of_the_pending_value(on_servers: OnServers) -> None:
+def test_destroy_leaves_no_copy_in_the_history_of_the_pending_value(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _s1: Host) -> None:
         await write(m1, "db", OLD)
         for _ in range(2):
             await stage(m1)
             await activate(m1)
-        assert (await m1.history.destroy(OWNER, config("db"), [2], dry_run=False)).same_pending_values == [1]
+        with pytest.raises(RollbackRefused) as refusal:
+            await m1.history.destroy(OWNER, config("db"), [2], dry_run=False)
+        assert "`ssoctl config destroy store db.next --version 1`, and then" in str(refusal.value.next_step)
+        await m1.history.destroy(OWNER, config("db.next"), [1], dry_run=False)
+        assert (await m1.history.destroy(OWNER, config("db"), [2], dry_run=False)).destroyed == [2]
 
     on_servers(scenario)
 

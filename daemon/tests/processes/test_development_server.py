@@ -36,7 +36,8 @@ class Started(NamedTuple):
         return str(done.stdout)
 
     def store(self, directory: Path) -> None:
-        (directory / "app.json").write_text(json.dumps({"enabled": True, "users": [OWN_USER], "fields": [{"name": "password"}]}))
+        fields = [{"name": "password", "masked": False}]
+        (directory / "app.json").write_text(json.dumps({"enabled": True, "users": [OWN_USER], "fields": fields}))
         self.ssoctl("application", "put", "app", str(directory / "app.json"))
         self.ssoctl("config", "put", "app", "db", "--set", "password=kept")
 

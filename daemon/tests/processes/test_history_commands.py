@@ -78,14 +78,15 @@ def test_deletion_says_lost_if_the_history_keeps_nothing(app: App, limits: dict[
     app.ssoctl("config undelete APP prod", 4)
 
 
-def test_destroy_needs_confirmation_and_says_where_the_value_remains(app: App) -> None:
+def test_destroy_needs_confirmation_and_leaves_no_old_copy(app: App) -> None:
     for password in ("second", CANARY, "fourth"):
         app.write(password)
-    app.ssoctl("config destroy APP prod --version 1", 2)
-    assert app.ssoctl("config destroy APP prod --version 1 --dry-run")[0] == "APP/prod: would destroy version 1\n"
-    out, told = app.ssoctl("config destroy APP prod --version 1 --version 2 --yes")
-    assert out == "APP/prod: destroyed versions 1, 2\n"
-    assert "also in version 3" in told and "older backups" in told
+    app.ssoctl("config destroy APP prod --version 2", 2)
+    assert app.ssoctl("config destroy APP prod --version 2 --dry-run")[0] == "APP/prod: would destroy version 2\n"
+    refusal = app.ssoctl("config destroy APP prod --version 1 --version 2 --yes", 1)[1]
+    out, told = app.ssoctl(refusal.split("`")[1].removeprefix("ssoctl ") + " --yes")
+    assert out == "APP/prod: destroyed versions 1, 2, 3\n"
+    assert "older backups" in told
     assert "was destroyed" in app.ssoctl("config get APP prod --version 1", 4)[1]
 
 
@@ -111,7 +112,17 @@ def test_application_rollback_takes_a_time_from_changes_and_fails_if_it_skips(ap
     app.call("POST", "/config/test/destroy", {"versions": [1]})
     plan = json.loads(app.ssoctl(f"application rollback APP --to {time} --dry-run --json", 1)[0])
     assert {each["name"]: each["action"] for each in plan["entries"]} == {"new": "delete", "prod": "rollback", "test": "skip"}
+    assert "has no time zone" in app.ssoctl(f"application rollback APP --to {time.removesuffix('Z')}", 2)[1]
     assert app.values() != RIGHT
     lines = app.ssoctl(f"application rollback APP --to {time}", 1)[0].splitlines()
     assert (lines[0], lines[-1]) == (f"roll back application APP to {time}", "2 changes, 1 skipped")
     assert app.values() == RIGHT
+
+
+def test_field_that_was_removed_is_generated_only_after_a_confirmation(app: App) -> None:
+    app.call("PUT", "/config/prod", {"properties": {"host": "db1"}})
+    assert "config rollback APP prod --to 1" in app.ssoctl("config put APP prod --generate password", 2)[1]
+    assert app.values() == {"host": "db1"}
+    app.ssoctl("config put APP prod --generate password --yes")
+    assert "because they have a value" in app.ssoctl("config put APP prod --generate password")[0]
+    app.ssoctl("config put APP new --generate password")

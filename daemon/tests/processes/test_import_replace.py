@@ -68,7 +68,7 @@ def test_replace_brings_back_entries_of_every_kind(m1: Server, file: Path) -> No
     m1.ok("PUT", "/v1/roles/sso_auditor", {"members": ["user:eve"]})
     damaged, refused = export(m1), ssoctl(m1, "import", file)
     assert "already exists and is different" in refused.stderr and "--only" in refused.stderr and "--replace" in refused.stderr
-    foretold = ssoctl(m1, "import", file, "--replace", "--dry-run").stdout
+    foretold = ssoctl(m1, "import", file, "--replace", "--with-rights", "--dry-run").stdout
     assert foretold.splitlines() == [
         "application store would be replaced:",
         "  - user:eve is removed from the users",
@@ -92,9 +92,9 @@ def test_replace_brings_back_entries_of_every_kind(m1: Server, file: Path) -> No
     ]
     assert export(m1) == damaged
     log = m1.audit.read_text()
-    assert ssoctl(m1, "import", file, "--replace").stdout == foretold.replace("would be replaced:", "was replaced:").replace(
-        "would be ", ""
-    )
+    assert ssoctl(m1, "import", file, "--replace", "--with-rights").stdout == foretold.replace(
+        "would be replaced:", "was replaced:"
+    ).replace("would be ", "")
     assert export(m1) == exported | {"configs": [*exported["configs"], damaged["configs"][1]]}
     assert m1.ok("GET", STORE + "/config/db?reveal=true")["properties"] == {"host": "h", "password": CANARY}
     again = json.loads(ssoctl(m1, "import", file, "--replace", "--json").stdout)
@@ -106,6 +106,54 @@ def test_replace_brings_back_entries_of_every_kind(m1: Server, file: Path) -> No
         "store/db version 4: host, password",
         "erp/user:ann version 3: password, external_id",
     ]
+
+
+def test_import_brings_values_back_and_names_the_rights_that_it_withholds(m1: Server, file: Path) -> None:
+    m1.ok("PUT", STORE, DEFINITION | {"users": [], "enabled": False})
+    m1.ok("DELETE", STORE + GRANT)
+    m1.ok("PUT", ERP + "/mappings/user:ann", {"external_id": "ANN", "disabled_by_administrator": True})
+    m1.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
+    m1.ok("DELETE", STORE + "/config/db")
+    reduced, configs = export(m1), []
+    for options in (["--dry-run"], [], ["--replace"]):
+        done = ssoctl(m1, "import", file, *options)
+        commands = done.stderr.split("`")[1::2]
+        assert (done.returncode, commands) == (
+            1,
+            [
+                "ssoctl application users store --add group:root",
+                "ssoctl application enable store",
+                "ssoctl role add sso_auditor user:ann",
+                "ssoctl mapping enable erp user:ann",
+                "ssoctl unit-credential set store web.service pw db password",
+            ],
+        )
+        assert export(m1) | {"configs": []} == reduced
+        configs.append(len(export(m1)["configs"]))
+    assert configs == [0, 1, 1]
+    assert [ssoctl(m1, *each.split()[1:]).returncode for each in commands] == [0] * len(commands)
+    assert ssoctl(m1, "import", file).returncode == 0
+
+
+def test_import_gives_rights_only_in_an_application_with_a_new_name(m1: Server) -> None:
+    entry = export(m1)["applications"][1]
+    m1.ok("DELETE", STORE + "?with_data=true")
+    answer = m1.ok("POST", "/v1/import", {"format": "holdfast store 1", "applications": [entry, entry | {"name": "unused"}]})
+    assert [(each["name"], each["users"]) for each in export(m1)["applications"][1:]] == [("store", []), ("unused", ["group:root"])]
+    assert [each["entry"] for each in answer["withheld"]] == ["application store"]
+
+
+@pytest.mark.parametrize("way", ["put", "import"])
+def test_field_without_masked_keeps_its_mask_or_gets_it_from_its_name(m1: Server, way: str) -> None:
+    m1.ok("PUT", STORE, DEFINITION | {"fields": [*FIELDS, {"name": "url", "masked": True}, {"name": "key", "masked": False}]})
+    fields = [{"name": each} for each in ("host", "password", "url", "key", "port", "api_token")]
+    body = DEFINITION | {"fields": [*fields, {"name": "token_url", "masked": False}]}
+    if way == "put":
+        m1.ok("PUT", STORE, body)
+    else:
+        entry = body | {"name": "store", "type": "config_store"}
+        m1.ok("POST", REPLACE + "&with_rights=true", {"format": "holdfast store 1", "applications": [entry]})
+    assert [each["name"] for each in m1.ok("GET", STORE)["fields"] if each["masked"]] == ["password", "url", "api_token"]
 
 
 def test_replaced_configuration_stays_in_the_history(m1: Server, file: Path) -> None:
@@ -150,7 +198,7 @@ def test_replace_does_not_take_the_grant_of_another_application(m1: Server, file
     m1.ok("PUT", "/v1/applications/other", DEFINITION)
     m1.ok("PUT", "/v1/applications/other" + GRANT, {"config": "db", "field": "password"})
     m1.ok("PUT", "/v1/roles/sso_auditor", {"members": ["user:eve"]})
-    before, refused = export(m1), ssoctl(m1, "import", file, "--replace")
+    before, refused = export(m1), ssoctl(m1, "import", file, "--replace", "--with-rights")
     assert refused.returncode == 1
     assert "credential pw of unit web.service belongs to application other" in refused.stderr
     assert export(m1) == before
@@ -190,7 +238,7 @@ def test_export_has_only_limits_that_differ_from_the_defaults(m1: Server, tmp_pa
     assert [each.get("history", "absent") for each in export(m1)["applications"]] == ["absent", limits]
     ssoctl(m1, "export", "--output", file)
     m1.ok("DELETE", STORE + "?with_data=true")
-    assert ssoctl(m1, "import", file).returncode == 0
+    assert ssoctl(m1, "import", file, "--with-rights").returncode == 0
     assert m1.ok("GET", STORE)["history"] == limits
 
 

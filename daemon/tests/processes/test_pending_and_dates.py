@@ -38,8 +38,9 @@ def test_person_stages_and_activates_a_password(app: App, tmp_path: Path) -> Non
     assert app.ssoctl("config activate APP prod")[0] == "APP/prod, version 2: activated: password\n"
     assert app.values() == {"host": "db1", "password": f"{CANARY}2"}
     assert "password expires at 2100-01-01T00:00:00Z" in app.ssoctl("config get APP prod")[0]
-    assert "WARNING: this does not change the target back" in app.ssoctl("config rollback APP prod")[0]
-    assert "also in version 1 of APP/prod.next" in app.ssoctl("config destroy APP prod --version 2 --yes")[1]
+    assert "its target has a newer password" in app.ssoctl("config rollback APP prod", 1)[1]
+    assert "WARNING: this does not change the target back" in app.ssoctl("config rollback APP prod --to 1")[0]
+    assert "destroy APP prod.next --version 1" in app.ssoctl("config destroy APP prod --version 2 --yes", 1)[1]
     assert "has no pending value" in app.ssoctl("config activate APP prod", code=4)[1]
 
 

@@ -36,7 +36,7 @@ MAPPINGS: dict[str, Any] = {
     "user:bob": {"external_id": "B ü/\u2028", "position": 7},
 }
 SECTIONS = ("applications", "roles", "configs", "mappings", "disabled_by_user", "unit_credentials")
-IMPORT, EXPORT = "/v1/import", "/v1/export"
+IMPORT, EXPORT = "/v1/import?with_rights=true", "/v1/export"
 
 
 def export_all(server: Server) -> dict[str, Any]:
@@ -88,7 +88,7 @@ def m1(fleet: Fleet, job: tuple[Path, Path]) -> Server:
     server = fleet["m1"]
     delete_all(server)
     for name, application in APPLICATIONS.items():
-        server.ok("PUT", f"/v1/applications/{name}", application)
+        server.ok("PUT", f"/v1/applications/{name}", application | {"data_loss": "accept"})
     server.ok("PUT", "/v1/applications/store/config/in.a", {"properties": {"host": "h", "password": CANARY}})
     server.ok("PUT", "/v1/applications/store/config/none", {"properties": {}})
     for principal, mapping in MAPPINGS.items():
@@ -106,7 +106,7 @@ def test_import_restores_an_exported_store(m1: Server) -> None:
     assert sizes(exported) == {"applications": 3, "roles": 1, "configs": 2, "mappings": 3, "unit_credentials": 1}
     assert exported["disabled_by_user"] == [{"application": "gateway", "principal": "certificate:job"}]
     delete_all(m1)
-    foretold = m1.ok("POST", IMPORT + "?dry_run=true", exported)
+    foretold = m1.ok("POST", IMPORT + "&dry_run=true", exported)
     assert sizes(export_all(m1))["applications"] == 0
     assert m1.ok("POST", IMPORT, exported) == foretold
     none = dict.fromkeys(sizes(exported), 0)
@@ -122,7 +122,7 @@ def test_audit_log_has_one_line_for_each_imported_entry(m1: Server) -> None:
     exported = export_all(m1)
     delete_all(m1)
     before = m1.audit.read_text()
-    m1.ok("POST", IMPORT + "?dry_run=true", exported)
+    m1.ok("POST", IMPORT + "&dry_run=true", exported)
     m1.ok("POST", IMPORT, exported)
     lines = [json.loads(line) for line in m1.audit.read_text().removeprefix(before).splitlines()]
     imported = [line["subject"] for line in lines if line["act"] == "import store"]

@@ -21,6 +21,9 @@ RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/README.m
 
 # Released interfaces that today's code must not offer, in the form of `find_breaks`, with what users gain.
 WITHDRAWN = {
+    "module application: fields.masked defaults to False: is gone": "a missing key unmasked a password",
+    "POST /v1/import: body.applications[].fields[].masked defaults to False: is gone": "a missing key unmasked a password",
+    "PUT /v1/applications/{}: body.fields[].masked defaults to False: is gone": "a missing key unmasked a password",
     "ssod.toml: check_rights defaults to False: is gone": "one SQL INSERT made anybody an administrator",
 }
 

@@ -69,7 +69,7 @@ def test_a_restore_brings_back_no_right_that_an_import_has_replaced(run: Run) ->
             roles=[RoleEntry("sso_auditor", [])],
             unit_credentials=[UnitCredentialEntry("store", "a.service", "c", "other", "x")],
         )
-        await m1.importer.import_store(ADMIN, request, replace=True, dry_run=False)
+        await m1.importer.import_store(ADMIN, request, replace=True, dry_run=False, with_rights=True)
         await timeline.settle()
         timeline.stop("m1")
         timeline.restore_database(night)
@@ -133,7 +133,7 @@ def test_a_new_application_with_the_same_name_does_not_bring_back_the_old_users(
         await fill(m1)
         night = timeline.snapshot()
         await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
-        await put_application(m1, "store", "user:ann")
+        await put_application(m1, "store", "user:ann", accept_loss=True)
         timeline.restore_database(night)
         await m1.policy.reload()
         with pytest.raises(Forbidden):

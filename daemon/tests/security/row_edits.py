@@ -61,6 +61,7 @@ class App:
         self.path, self.key, self.row = f"/v1/applications/{self.name}", {"name": self.name}, f"application {self.name}"
         self.settings: dict[str, Any] = {"type": kind, "enabled": True, "users": [ANN], "fields": FIELDS}
         self.mappings: dict[str, dict[str, Any]] = {}
+        self.is_deleted = False
         scene.applications.append(self)
         self.put(**settings)
         if kind == "config_store":
@@ -68,8 +69,8 @@ class App:
 
     def put(self, **settings: Any) -> None:
         self.settings |= settings
+        self.scene.m1.ok("PUT", self.path, self.settings | ({"data_loss": "accept"} if self.is_deleted else {}))
         self.is_deleted = False
-        self.scene.m1.ok("PUT", self.path, self.settings)
 
     def put_config(self, name: str, **values: str) -> None:
         self.scene.m1.ok("PUT", f"{self.path}/config/{name}", {"properties": values})
@@ -278,8 +279,8 @@ def enabled_application(scene: Scene) -> Edit:
 
 @case("change", "application.fields")
 def unmasked_field(scene: Scene) -> Edit:
-    """A disabled application shows only the values that are not masked."""
-    app = App(scene, users=[MALLORY], enabled=False)
+    """A read without `reveal` shows only the values that are not masked."""
+    app = App(scene, users=[MALLORY])
     return changed(app, app.shows("config/in"), fields=[{"name": "password"}])
 
 
@@ -350,7 +351,7 @@ def formerly_enabled_application(scene: Scene) -> Edit:
 
 @case("restore", "application")
 def formerly_unmasked_field(scene: Scene) -> Edit:
-    app = App(scene, users=[MALLORY], enabled=False, fields=[{"name": "password"}])
+    app = App(scene, users=[MALLORY], fields=[{"name": "password", "masked": False}])
     return restored(app, app.shows("config/in"), fields=FIELDS)
 
 

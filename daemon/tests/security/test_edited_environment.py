@@ -163,7 +163,7 @@ def test_export_and_import_make_no_edit_valid(scene: Scene) -> None:
             edit.apply(database)
     export = scene.m1.ok("GET", "/v1/export")
     assert export.pop("next") is None
-    scene.m1.ok("POST", "/v1/import", export)
+    scene.m1.ok("POST", "/v1/import?with_rights=true", export)
     scene.settle()
     assert [name for name, edit in edits.items() if edit.works(scene.m1)] == []
     for name in ("added_user", "former_user", "old_ciphertext_of_a_configuration", "mapping_with_another_account"):

@@ -178,7 +178,7 @@ def test_new_application_with_the_name_of_a_deleted_one_decrypts_its_ciphertexts
     place = {"application": store.name, "context": "c"}
     ciphertext = program("ann").ok("POST", "/v1/encrypt", place | {"plaintext": "YW5u"})
     m1.ok("DELETE", f"{store.path}?with_data=true")
-    affiliate.ok("PUT", store.path, {"enabled": True, "users": [friend.principal]})
+    affiliate.ok("PUT", store.path, {"enabled": True, "users": [friend.principal], "data_loss": "accept"})
     assert friend.ok("POST", "/v1/decrypt", place | ciphertext) == {"plaintext": "YW5u"}
 
 

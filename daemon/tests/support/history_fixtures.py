@@ -95,7 +95,8 @@ async def roll_back(host: Host, name: str, to: int | None, call: Call = ADMIN, *
     pages = [await host.application_rollback.run_page(call, name, to, None, dry_run=dry_run)]
     while pages[-1].next is not None:
         pages.append(await host.application_rollback.run_page(call, name, to, pages[-1].next, dry_run=dry_run))
-    return pages[0]._replace(entries=[entry for page in pages for entry in page.entries], next=None)
+    problems = [problem for page in pages for problem in page.problems]
+    return pages[0]._replace(problems=problems, entries=[entry for page in pages for entry in page.entries], next=None)
 
 
 def expire(host: Host, days_later: float, batch_size: int = 3) -> None:

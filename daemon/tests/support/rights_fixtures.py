@@ -16,10 +16,12 @@ ANN = Call(Caller("user:ann", frozenset({"user:ann"})), "t-3")
 BOB = Call(Caller("user:bob", frozenset({"user:bob"})), "t-4")
 
 
-async def put_application(host: Host, name: str, *users: str, kind: str = "config_store", **flags: bool) -> list[str]:
+async def put_application(
+    host: Host, name: str, *users: str, kind: str = "config_store", accept_loss: bool = False, **flags: bool
+) -> list[str]:
     """Returns the changes."""
     spec = ApplicationSpec(name, "", "", (), users, (Field("x"),), True, ApplicationType(kind), dict(flags))
-    return (await host.applications.put(ADMIN, spec, None, accept_loss=False, dry_run=False))[1].changes
+    return (await host.applications.put(ADMIN, spec, None, accept_loss=accept_loss, dry_run=False))[1].changes
 
 
 async def put_value(host: Host, value: str) -> None:

@@ -127,8 +127,11 @@ def test_scheduled_playbook_changes_what_is_due(env: Environment, target: Target
     env.run_playbook(playbook)
     assert (target.stored() != before, target.working()) == (True, ["current"])
     assert env.run_playbook(playbook).changed == 0
-    assert "does not change the target back" in env.ssh("m1", "ssoctl config rollback orders postgresql --dry-run")
-    assert "has set in its target too" in store("--check", properties={"password": "from-the-inventory"}, merge=True).text
+    assert "its target has a newer password" in env.host("m1").run("ssoctl config rollback orders postgresql").stderr
+    task = {"holdfast.sso.application_config": entry | {"properties": {"password": "from-the-inventory"}, "merge": True}}
+    overwrite = write_tasks(tmp_path / "overwrite.yml", {"hosts": "m1", "gather_facts": False, "tasks": [task]})
+    assert "has set in its target too" in env.run_failing_playbook(overwrite).text
+    assert target.working() == ["current"]
 
 
 def test_value_that_does_not_fit_a_delivery_never_reaches_the_target(env: Environment, clients: Billing, target: Target, tmp_path: Path) -> None:

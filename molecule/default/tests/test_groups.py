@@ -19,7 +19,7 @@ SHELL = f"while read -r _ <&3; do {READ} >/dev/null 2>&1; echo $? >>/run/hf-grou
 def application(env: Environment) -> Iterator[None]:
     """The group hf-readers may read a configuration. The user hf-bob is not a member."""
     env.ssh("sso1", "groupadd --system hf-readers && useradd --system --user-group hf-bob && install -d -o hf-bob /run/hf-groups")
-    env.api("sso1", "PUT", "/v1/applications/grouped", {"enabled": True, "users": ["group:hf-readers"], "fields": [{"name": "host"}]})
+    env.api("sso1", "PUT", "/v1/applications/grouped", {"enabled": True, "users": ["group:hf-readers"], "fields": [{"name": "host"}], "data_loss": "accept"})
     env.api("sso1", "PUT", "/v1/applications/grouped/config/main", {"properties": {"host": "example.com"}})
     yield
     env.api("sso1", "DELETE", "/v1/applications/grouped?with_data=true")

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import secrets
 from pathlib import Path
 
 import pytest
+import yaml
 from support.environment import Environment, Run
 from support.leaks import passphrase_backups
 from support.report import Report
@@ -50,8 +52,12 @@ def test_verbose_run_changes_nothing(playbook: str, env: Environment, report: Re
 
 @pytest.mark.usefixtures("password")
 def test_sample_is_predicted_then_stored_once(env: Environment, sample: Path) -> None:
-    env.request("sso1", "DELETE", "/v1/applications/sftp-receive?with_data=true")
-    assert env.run_playbook(sample, "--check", *VERBOSE).changed == 2
-    assert env.request("sso1", "GET", "/v1/applications/sftp-receive")[0] == 404
-    assert env.run_playbook(sample, *VERBOSE).changed == 2
-    assert env.run_playbook(sample, *VERBOSE).changed == 0
+    application = yaml.safe_load(sample.with_name("sftp-receive-location.yml").read_text(encoding="utf-8"))["port_application"]
+    name = f"sftp-{secrets.token_hex(4)}"  # other tests may have stored the sample already
+    options = [*VERBOSE, "-e", json.dumps({"port_application": application | {"name": name}})]
+    assert env.run_playbook(sample, "--check", *options).changed == 2
+    assert env.request("sso1", "GET", f"/v1/applications/{name}")[0] == 404
+    assert env.run_playbook(sample, *options).changed == 2
+    assert env.run_playbook(sample, *options).changed == 0
+    env.api("sso1", "DELETE", f"/v1/applications/{name}?with_data=true")
+    assert "could decrypt its ciphertexts" in env.run_failing_playbook(sample, "--check", *options).text

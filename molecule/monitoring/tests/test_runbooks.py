@@ -228,7 +228,7 @@ def test_value_expires(env: Environment, master: str, alerts: Alerts, runbook: O
 
 
 def test_values_vanished(env: Environment, master: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    env.api(master, "PUT", "/v1/applications/vanishing", {"fields": [{"name": "password"}]})
+    env.api(master, "PUT", "/v1/applications/vanishing", {"fields": [{"name": "password"}], "data_loss": "accept"})
     env.ssh(master, "ssoctl snapshot create")
     with alerts.expect_firing("SsoValuesVanished"):
         env.sql(DATABASE, "DELETE FROM application WHERE name = 'vanishing'")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import secrets
 
 import pytest
 from support.environment import Environment
@@ -11,14 +12,16 @@ from support.people import Person, random_value
 
 pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("store")]
 PASSWORD, PIN = random_value(), random_value()
+# An import gives no rights under the name of a deleted application.
+CRANES, BERTHS = (f"{name}{secrets.token_hex(4)}" for name in ("Cranes", "Berths"))
 APPLICATIONS = r"""<sso>
-  <application name="Cranes">
+  <application name="{cranes}">
     <appUserAccount>HARBOUR\Pilots</appUserAccount>
     <field ordinal="0" label="Host" masked="no">crane.example.com</field>
     <field ordinal="1" label="Password" masked="yes">{password}</field>
     <flags configStoreApp="yes" enableApp="yes"/>
   </application>
-  <application name="Berths">
+  <application name="{berths}">
     <appUserAccount>HARBOUR\Pilots</appUserAccount>
     <field ordinal="0" label="Login" masked="no"/>
     <field ordinal="1" label="PIN" masked="yes"/>
@@ -30,7 +33,7 @@ MAPPINGS = r"""<sso>
   <mapping>
     <windowsDomain>HARBOUR</windowsDomain>
     <windowsUserId>alice</windowsUserId>
-    <externalApplication>Berths</externalApplication>
+    <externalApplication>{berths}</externalApplication>
     <externalUserId>0042</externalUserId>
   </mapping>
 </sso>
@@ -45,11 +48,9 @@ def options(env: Environment, leak_search: LeakSearch) -> list[str]:
     """Write the files to import, but not the list of accounts. Returns the playbook's options."""
     leak_search.secrets |= {"the imported password": PASSWORD.encode(), "the imported PIN": PIN.encode()}
     applications, mappings, accounts = (env.state / name for name in ("applications.xml", "mappings.xml", "accounts.yml"))
-    applications.write_text(APPLICATIONS.format(password=PASSWORD))
-    mappings.write_text(MAPPINGS)
+    applications.write_text(APPLICATIONS.format(password=PASSWORD, cranes=CRANES, berths=BERTHS))
+    mappings.write_text(MAPPINGS.format(berths=BERTHS))
     accounts.unlink(missing_ok=True)
-    for name in ("Cranes", "Berths"):
-        env.request("m1", "DELETE", f"/v1/applications/{name}?with_data=true")
     return ["--diff", "-e", f"sso_original_files={applications},{mappings}", "-e", f"sso_original_accounts={accounts}"]
 
 
@@ -67,15 +68,15 @@ def test_second_import_stores_everything_and_a_third_changes_nothing(env: Enviro
 
 
 def test_user_reads_the_imported_configuration(alice: Person) -> None:
-    response = alice.send("s1", "GET", "/v1/applications/Cranes/config/ConfigProperties?reveal=true")
+    response = alice.send("s1", "GET", f"/v1/applications/{CRANES}/config/ConfigProperties?reveal=true")
     assert response.body["properties"] == {"Host": "crane.example.com", "Password": PASSWORD}
 
 
 def test_user_reads_credentials_from_the_table_that_the_import_wrote(env: Environment, alice: Person) -> None:
-    with (env.state / "mappings" / "Berths.csv").open(newline="", encoding="utf-8-sig") as table:
+    with (env.state / "mappings" / f"{BERTHS}.csv").open(newline="", encoding="utf-8-sig") as table:
         header, *rows = csv.reader(table)
     filled = [header, *([PIN if column == "PIN" else value for column, value in zip(header, row, strict=True)] for row in rows)]
-    load = "umask 077; cat >/dev/shm/Berths.csv && ssoctl mapping load Berths /dev/shm/Berths.csv && rm /dev/shm/Berths.csv"
+    load = f"umask 077; cat >/dev/shm/Berths.csv && ssoctl mapping load {BERTHS} /dev/shm/Berths.csv && rm /dev/shm/Berths.csv"
     env.ssh("m1", load, stdin="".join(",".join(row) + "\n" for row in filled).encode())
-    own = alice.send("m2", "GET", "/v1/applications/Berths/credentials").body
+    own = alice.send("m2", "GET", f"/v1/applications/{BERTHS}/credentials").body
     assert (own["external_id"], own["credentials"]) == ("0042", {"PIN": PIN})

@@ -35,6 +35,8 @@ def test_modules_accept_each_exported_entry(env: Environment, file: Path) -> Non
 
 def test_import_fills_an_empty_environment_once(env: Environment, options: list[str], empty_store: Callable[[], None]) -> None:
     empty_store()
+    assert "sso_auditor" in env.run_failing_playbook("import_store", "--check", *options).text.partition("but not these rights")[2]
+    options = [*options, "-e", "sso_store_with_rights=true"]
     assert env.run_playbook("import_store", "--check", *options).changed == 1
     assert env.api("m1", "GET", "/v1/applications")["applications"] == []
     assert env.run_playbook("import_store", *options).changed == 1

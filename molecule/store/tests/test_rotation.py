@@ -81,7 +81,7 @@ def probes(env: Environment) -> Iterator[Probes]:
 def initial(env: Environment, probes: Probes) -> Iterator[InitialState]:
     """Store many values, and dump the database. Afterwards, m1 is the master again."""
     recording = probes.record()
-    access = {"enabled": True, "administrators": ["group:probe"], "users": ["group:probe"]}
+    access = {"enabled": True, "administrators": ["group:probe"], "users": ["group:probe"], "data_loss": "accept"}
     env.api("m1", "PUT", "/v1/applications/kept", access | {"fields": [{"name": "password", "masked": True}]})
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "from before"}})
     env.api("m1", "PUT", "/v1/applications/people", access | {"type": "individual", "fields": [{"name": name, "masked": True} for name in ("password", "pin")]})

@@ -55,6 +55,7 @@ sso_snapshot_keep_daily: 7
 sso_page_listen: ""
 sso_local_api_listen: ""
 sso_environment: default
+sso_store_with_rights: false
 sso_config: main
 sso_prefix: ""
 sso_variables: []

@@ -323,7 +323,12 @@ argument_specs:
   import:
     short_description: Import an exported store into this environment
     description: Imports O(sso_store_file). C(import_store.yml) runs this entry point on one server.
-    options: *store
+    options:
+      <<: *store
+      sso_store_with_rights:
+        description: Whether an import also gives the rights in the file, even those that were taken away since the export.
+        type: bool
+        default: false
   import_variables:
     short_description: Store variables of the inventory in a configuration
     description: C(import_variables.yml) runs this entry point on one server.

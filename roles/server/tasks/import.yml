@@ -23,7 +23,7 @@
     - name: Import it
       ansible.builtin.shell: >-
         /usr/sbin/runuser -u {{ sso_operator }} -- {{ _sso_ssoctl }} import - --json {{ '--dry-run' if ansible_check_mode else '' }}
-        <{{ __sso_store.path }}/store.yml
+        {{ '--with-rights' if sso_store_with_rights | bool else '' }} <{{ __sso_store.path }}/store.yml
       args:
         chdir: /
       environment:

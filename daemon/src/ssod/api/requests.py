@@ -10,7 +10,7 @@ from ssod.core.generation import GenerationRule
 from ssod.core.history import HistoryDays, HistoryVersions
 from ssod.core.newest import NewerRowsChoice
 from ssod.core.validation_messages import PORT_PATTERN
-from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
+from ssod.schemas.applications import ApplicationType, FieldSpec, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
 from ssod.schemas.secret import ValuePlace
 
@@ -78,7 +78,7 @@ class ApplicationBody(RequestBody):
     enabled: bool | None = None
     administrators: list[Name] = []
     users: list[Name] = []
-    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
+    fields: Annotated[list[FieldSpec], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     type: ApplicationType | None = None
     flags: FlagsBody = msgspec.field(default_factory=FlagsBody)
     history: HistoryLimitsBody = msgspec.field(default_factory=HistoryLimitsBody)

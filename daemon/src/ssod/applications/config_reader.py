@@ -217,10 +217,7 @@ class ConfigReader(ServiceBase):
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
         permit = self._authorizer.authorize(call, _READ_ACTION_BY_REVEAL[reveal], application, audit="later")
-        if reveal:
-            self._authorizer.require_application_enabled(application)
-        else:
-            self._authorizer.require_sso_enabled()
+        self._authorizer.require_application_enabled(application)
         return permit
 
     def cached_response(

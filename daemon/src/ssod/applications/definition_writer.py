@@ -112,6 +112,18 @@ def record_replacement(
     return version
 
 
+def find_used_names(connection: SigningConnection, names: Collection[str]) -> set[str]:
+    """Those of the names of which the history or the ledger knows an application."""
+    if not names:
+        return set()
+    with_history = text(
+        f"SELECT name FROM ({WANTED_PAIRS_SQL[connection.dialect.name]}) AS wanted"  # noqa: S608  constants
+        " WHERE EXISTS (SELECT 1 FROM history WHERE application = wanted.application)"
+    )
+    used = set(connection.scalars(with_history, {"keys": encode_pairs(zip(names, names, strict=True))}))
+    return used | {name for name in names if connection.signer.was_deleted(APPLICATIONS.row_id({"name": name}))}
+
+
 def insert_applications(
     connection: SigningConnection,
     applications: Sequence[Application],
@@ -122,19 +134,14 @@ def insert_applications(
     if not applications:
         return []
     names = [each.name for each in applications]
-    with_history = text(
-        f"SELECT name FROM ({WANTED_PAIRS_SQL[connection.dialect.name]}) AS wanted"  # noqa: S608  constants
-        " WHERE EXISTS (SELECT 1 FROM history WHERE application = wanted.application)"
-    )
-    reused = set(connection.scalars(with_history, {"keys": encode_pairs(zip(names, names, strict=True))}))
+    reused = find_used_names(connection, names)
     history, newest, stored = HistoryWriter(connection, author), _read_newest(connection, names), []
     newer = recall_definitions(connection, dict.fromkeys(names))
     for each in applications:
         application = each
         require_own_name(each.name, each.created_at if restored else None, newer.get(each.name))
         if restored is None and not connection.signer.is_copying:
-            is_reused = each.name in reused or connection.signer.was_deleted(APPLICATIONS.row_id({"name": each.name}))
-            application = each._replace(created_at=history.next_time() * (1 if is_reused else -1))
+            application = each._replace(created_at=history.next_time() * (1 if each.name in reused else -1))
         change = EntryChange(name=each.name, action="undelete" if restored else "create", restored=restored)
         stored.append(application._replace(version=history.record(application, "application", change, newest[each.name])))
         add_definition(history, stored[-1], None)

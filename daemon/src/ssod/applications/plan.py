@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 import msgspec
@@ -9,9 +10,10 @@ import msgspec
 from ssod.core.limits import MAX_APPLICATION_MEMBERS
 from ssod.core.newest import Decisions
 from ssod.core.rights import RowId, row_right
+from ssod.core.secret_fields import is_masked_by_default
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.db.signing.tables import PERMISSIVE_FLAGS
-from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
+from ssod.schemas.applications import ApplicationType, Field, FieldSpec, Flags, Plan
 
 _APPLICATION_DATA_NOUNS = ("configuration", "mapping", "unit credential")
 
@@ -26,7 +28,7 @@ class ApplicationSpec(NamedTuple):
     contact: str
     administrators: tuple[str, ...]
     users: tuple[str, ...]
-    fields: tuple[Field, ...]
+    fields: tuple[Field | FieldSpec, ...]
     enabled: bool | None
     type: ApplicationType | None
     flags: dict[str, bool | int]
@@ -45,13 +47,22 @@ class ApplicationSpec(NamedTuple):
             enabled=base.enabled if self.enabled is None else self.enabled,
             administrators=_keep_order_if_same_members(base.administrators, self.administrators),
             users=_keep_order_if_same_members(base.users, self.users),
-            fields=self.fields,
+            fields=complete_fields(self.fields, base.fields),
             type=base.type if self.type is None else self.type,
             flags=msgspec.structs.replace(base.flags, **self.flags),
             history=msgspec.structs.replace(base.history, **self.history),
             deleting=(),
             rejected=None,
         )
+
+
+def complete_fields(declared: Iterable[Field | FieldSpec], stored: Iterable[Field]) -> tuple[Field, ...]:
+    """Decide `masked` for the fields that leave it out."""
+    masks = {each.name: each.masked for each in stored}
+    return tuple(
+        Field(each.name, is_masked_by_default(each.name, masks) if each.masked is msgspec.UNSET else each.masked, each.label)
+        for each in declared
+    )
 
 
 def _keep_order_if_same_members(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str, ...]:

@@ -19,6 +19,7 @@ from ssod.applications.definition_writer import (
     add_definition,
     add_grant_deletions,
     changed_properties,
+    find_used_names,
     insert_applications,
     lowest_version,
     recall_definitions,
@@ -190,6 +191,13 @@ class ApplicationRepository(Repository):
             row = _read_application_row(connection, name)
             newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
             return newer is not None and newer.row is not None and connection.signer.is_served(newer)
+
+    def is_deleted(self, name: str) -> bool:
+        """Whether an application had this name, and is deleted. An interrupted deletion counts."""
+        with self._database.read_only_connection() as connection:
+            if _read_application_row(connection, name) is None:
+                return bool(find_used_names(connection, [name]))
+            return _is_recorded_as_deleted(connection, name)
 
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:

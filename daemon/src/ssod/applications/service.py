@@ -67,8 +67,8 @@ class ApplicationService(ServiceBase):
         """Create or replace the application. Returns it together with the plan of the change. A dry run stores nothing, and returns
         the application as it would be, but with its present version.
 
-        Raises WouldLoseData if the change would destroy stored data and `accept_loss` is False. Also raises InvalidValue,
-        ApplicationIncomplete and VersionConflict.
+        Raises WouldLoseData if the change would destroy stored data, or take the name of a deleted application, and `accept_loss`
+        is False. Also raises InvalidValue, ApplicationIncomplete and VersionConflict.
         """
         attempt = partial(self._put_spec, call, spec, if_version, accept_loss=accept_loss, dry_run=dry_run)
         return await (self._replanner.run(attempt) if if_version is None else attempt())
@@ -91,6 +91,8 @@ class ApplicationService(ServiceBase):
             raise InvalidValue(problems[0], next_step="name groups instead of their members", conditions=problems)
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
+        if not accept_loss and (before is None or before.visible_to_callers is None):
+            await self._require_unused_name(after.name)
         usage, plan = await self._plan(before, after, accept_loss=accept_loss)
         if not plan.changes:
             return after, Plan(
@@ -100,6 +102,15 @@ class ApplicationService(ServiceBase):
             return after, plan
         permit.audit(right, after.name)
         return await self._store(permit, before, after, usage), plan
+
+    async def _require_unused_name(self, name: str) -> None:
+        """A ciphertext is bound only to the name of its application."""
+        if await self._executor(self._repository.is_deleted, name):
+            raise WouldLoseData(
+                f"a deleted application had the name {name}, and the users of a new one could decrypt its ciphertexts",
+                next_step=f"choose another name, or run `ssoctl application undelete {name}`. To use the name again, say"
+                " data_loss: accept, or --accept-data-loss with `ssoctl application put`",
+            )
 
     async def _withdraw_lost_rights(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> list[str]:
         withdraw = partial(self._repository.withdraw_lost_rights, after)

@@ -33,11 +33,23 @@ def parse_duration(text: str) -> timedelta | None:
     return timedelta(**{_TIME_UNIT_BY_SUFFIX[match[2]]: int(match[1])}) if match is not None else None
 
 
-def parse_iso_time(text: str) -> datetime:
-    """The result is in UTC, and so is a time without a zone. Raises ValueError, and OverflowError outside the years 1 to 9999."""
+def _read_iso_time(text: str) -> datetime:
     if not _TIME_PATTERN.fullmatch(text):
         raise ValueError(text)
-    time = datetime.fromisoformat(re.sub(" (?=[Z+-])", "", text))
+    return datetime.fromisoformat(re.sub(" (?=[Z+-])", "", text))
+
+
+def lacks_zone(text: str) -> bool:
+    """Whether the text is a valid time that names no zone."""
+    try:
+        return _read_iso_time(text).tzinfo is None
+    except ValueError:
+        return False
+
+
+def parse_iso_time(text: str) -> datetime:
+    """The result is in UTC, and so is a time without a zone. Raises ValueError, and OverflowError outside the years 1 to 9999."""
+    time = _read_iso_time(text)
     return time.astimezone(UTC) if time.tzinfo else time.replace(tzinfo=UTC)
 
 

@@ -14,7 +14,9 @@ from ssod.errors import VersionConflict
 
 GAP_IN_HISTORY = "the history has a gap, so nobody knows its version at that time"
 LOST_IN_RESTORE = "the restore of the database has lost some of its changes, so nobody knows its version at that time"
+STAYS_DISABLED = "it stays disabled; to change that, run `ssoctl mapping enable`"
 PENDING_STAYS = "it is a pending value, which its target may have: activate or discard it"
+TARGET_HAS_NEWER = "its target has a newer password: set the old one there, and then name the version with `config rollback --to`"
 TARGET_STAYS = "this does not change the target back. If the target has the newer password, set the old one there, or undo this"
 
 
@@ -52,7 +54,7 @@ class ChangesSince(NamedTuple):
 class Candidate(NamedTuple):
     """What is stored for a target. `current` is 0 if the entry is deleted. A content is None if it is unreadable or not there.
     `has_changed_target`: a later version was activated after the system that checks its password had got it. `void_fields` are
-    from `find_void_fields`.
+    from `find_void_fields`. `is_disabled`: an administrator has disabled the newest version of this mapping.
     """
 
     current: int
@@ -62,6 +64,7 @@ class Candidate(NamedTuple):
     content: VersionContent | None
     has_changed_target: bool = False
     void_fields: Collection[str] = ()
+    is_disabled: bool = False
 
 
 class Destination(NamedTuple):
@@ -192,10 +195,20 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
         return step._replace(action="skip", problem=f"version {target.version} {why}")
     if problem := _why_not_restorable(target, old, destination) or _why_pending_stays(target, old, current):
         return step._replace(action="skip", problem=problem)
+    return _plan_write(step, target, stored, old, destination)
+
+
+def _plan_write(step: Step, target: Target, stored: Candidate, old: VersionContent, destination: Destination) -> Step:
+    current = stored.current_content
     wanted = set(destination.fields).difference(() if target.is_named else stored.void_fields)
     content = _content_to_write(old, current, wanted, is_disabled_by_user=target.is_disabled_by_user)
     fields = changed_names(current.values if current else {}, content.values)
     warning = TARGET_STAYS if stored.has_changed_target and fields else None
+    if warning and not target.is_named:
+        return step._replace(action="skip", problem=TARGET_HAS_NEWER)
+    if stored.is_disabled and not content.attributes["disabled_by_administrator"]:
+        content = msgspec.structs.replace(content, attributes={**content.attributes, "disabled_by_administrator": True})
+        warning = STAYS_DISABLED
     fields += (
         changed_names(current.attributes, content.attributes) + date_changes(current.dates, content.dates, fields)
         if current

@@ -6,7 +6,7 @@ import msgspec
 
 from ssod.core import limits
 from ssod.core.history import HistoryLimits
-from ssod.schemas.applications import ApplicationType, Field, Flags
+from ssod.schemas.applications import ApplicationType, FieldSpec, Flags
 
 STORE_EXPORT_FORMAT: Final = "holdfast store 1"
 
@@ -29,7 +29,7 @@ class ApplicationEntry(StoreEntry, frozen=True):
     contact: Text = ""
     administrators: list[Principal] = []
     users: list[Principal] = []
-    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
+    fields: Annotated[list[FieldSpec], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     flags: Flags = Flags()
     # An export leaves out the default limits, so that releases without a history can import it.
     history: HistoryLimits | msgspec.UnsetType = msgspec.UNSET

@@ -5,7 +5,7 @@ encrypted.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from datetime import datetime
 from functools import partial
 from typing import NamedTuple
@@ -14,7 +14,7 @@ from sqlalchemy import Connection, exists, or_, select
 
 from ssod.access.repository import read_role_members, write_role_members
 from ssod.applications.config_repository import config_from_row
-from ssod.applications.definition_writer import changed_properties, insert_applications, replace_definitions
+from ssod.applications.definition_writer import changed_properties, find_used_names, insert_applications, replace_definitions
 from ssod.applications.plan import describe_data_losses
 from ssod.applications.repository import count_application_data, removed_fields
 from ssod.core.crypto.envelope import cut_key_id
@@ -127,6 +127,14 @@ class ImportRepository(Repository):
                 [application_mapping_from_row(*each) for each in _read_with_values(connection, MAPPINGS, mappings)],
                 [grant_from_row(row._mapping) for row in grants],
             )
+
+    def find_applications(self, names: Collection[str]) -> tuple[list[Application], set[str]]:
+        """The stored applications with these names, and the names that only deleted applications had."""
+        if not names:
+            return [], set()
+        with self._database.read_only_connection() as connection:
+            stored = read_applications(connection, names)
+            return stored, find_used_names(connection, set(names) - {each.name for each in stored})
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
         """The principal to which each of these accounts belongs. Use this only if an account may belong to only one principal."""

@@ -1,6 +1,8 @@
 """Imports an exported store: applications with their data, and roles. The keyring of this server must be able to decrypt the
 values. If an entry exists already with different content, nothing is imported, unless the caller asks to replace it.
 
+It gives no right unless the caller asks for that. Only an application with a new name gets its rights anyway.
+
 Entries that exist with the same content stay as they are. So an interrupted import can be run again.
 """
 
@@ -8,6 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
+
+from msgspec import UNSET
 
 from ssod.access.authorizer import Permit
 from ssod.access.roles import require_no_lockout
@@ -34,6 +38,7 @@ from ssod.export.rows import (
     store_row_labels,
     unit_credential_label,
 )
+from ssod.export.withheld_rights import ImportLimiter
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.export import Counts, Imported
 
@@ -56,16 +61,22 @@ class StoreImporter(ServiceBase):
         self._repository = repository
         self._encryption = encryption
 
-    async def import_store(self, call: Call, request: ImportRequest, *, replace: bool, dry_run: bool) -> Imported:
+    async def import_store(
+        self, call: Call, request: ImportRequest, *, replace: bool, dry_run: bool, with_rights: bool = False
+    ) -> Imported:
         """Import all selected entries, or none. Raises ImportRefused, which lists every condition that prevents the import."""
         permit = self._authorizer.authorize(call, "import store", audit="later")
         conditions: list[str] = []
         store = select_entries(request, conditions)
-        imported = exported_store_to_rows(store, conditions)
+        stored, deleted = await self._executor(self._repository.find_applications, {each.name for each in store.applications})
+        imported = exported_store_to_rows(store, conditions, stored)
         existing = await self._executor(self._repository.find_existing, imported)
         applications = {each.name: each for each in (*existing.applications, *imported.applications)}
         conditions += find_import_errors(store, imported, applications)
         conditions += await self._account_conflicts(imported, applications)
+        limiter = ImportLimiter(existing, deleted)
+        if not with_rights:
+            imported = limiter.limit(imported)
         keyring = self._node.keyring_for_decryption() if _has_encrypted_values(imported, existing) else None
         comparison = ImportComparison(existing, keyring, conditions)
         await comparison.compare(imported)
@@ -84,6 +95,7 @@ class StoreImporter(ServiceBase):
             unchanged=Counts(**comparison.unchanged),
             replaced=count_store_rows(different.rows),
             replacements=comparison.replacements,
+            withheld=limiter.withheld or UNSET,
         )
 
     async def _account_conflicts(self, imported: StoreRows, applications: Mapping[str, Application]) -> list[str]:

@@ -12,6 +12,7 @@ from ssod.schemas.export import Imported
 
 EXPORT_CURSOR_PARAMETER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
 REPLACE_PARAMETER = QueryParameter("replace", bool, "Replace entries that exist and are different, instead of refusing them.")
+WITH_RIGHTS_PARAMETER = QueryParameter("with_rights", bool, "Also give the rights in the export, even those that were taken away.")
 
 
 class ExportRoutes(RouteGroup):
@@ -35,11 +36,15 @@ class ExportRoutes(RouteGroup):
         "/v1/import",
         "Import an exported store: all entries, or none",
         "import store",
-        query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER),
+        query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER, WITH_RIGHTS_PARAMETER),
         problems=(ImportRefused, *WRITE_ERRORS),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def import_store(self, request: Request, body: ImportRequest) -> Imported:
         return await self._importer.import_store(
-            request.call, body, replace=request.query_flag("replace"), dry_run=request.query_flag("dry_run")
+            request.call,
+            body,
+            replace=request.query_flag("replace"),
+            dry_run=request.query_flag("dry_run"),
+            with_rights=request.query_flag("with_rights"),
         )

@@ -11,7 +11,7 @@ from typing import TypeVar
 from msgspec import UNSET
 from msgspec.structs import asdict
 
-from ssod.applications.plan import unusable_application_reasons
+from ssod.applications.plan import complete_fields, unusable_application_reasons
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.config_notes import ConfigNotes
 from ssod.core.crypto import envelope
@@ -24,6 +24,7 @@ from ssod.db import records as r
 from ssod.errors import Rejected
 from ssod.export import document as d
 from ssod.export.import_repository import MappingWithApplication, StoreRows
+from ssod.schemas.applications import FieldSpec
 from ssod.schemas.export import Counts
 from ssod.unit_credentials.service import check_unit_and_credential_names
 
@@ -46,7 +47,7 @@ def rows_to_export_page(environment_id: str, rows: StoreRows, next_page: str | N
                 contact=a.contact,
                 administrators=list(a.administrators),
                 users=list(a.users),
-                fields=list(a.fields),
+                fields=[FieldSpec(**asdict(each)) for each in a.fields],
                 flags=a.flags,
                 history=UNSET if a.history == DEFAULT_HISTORY_LIMITS else a.history,
             )
@@ -110,8 +111,11 @@ def select_entries(request: d.ImportRequest, conditions: list[str]) -> d.Store:
     return store
 
 
-def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:
-    """Convert a document to rows. If a value is not a ciphertext, add that to `conditions`."""
+def exported_store_to_rows(store: d.Store, conditions: list[str], stored: Iterable[r.Application] = ()) -> StoreRows:
+    """Convert a document to rows. If a value is not a ciphertext, add that to `conditions`. A field without `masked` takes that
+    from the `stored` application.
+    """
+    stored_fields = {each.name: each.fields for each in stored}
     disabled = {(each.application, each.principal) for each in store.disabled_by_user}
     configs = [
         r.ConfigRecord(
@@ -139,7 +143,7 @@ def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:
                 a.enabled,
                 tuple(a.administrators),
                 tuple(a.users),
-                tuple(a.fields),
+                complete_fields(a.fields, stored_fields.get(a.name, ())),
                 0,
                 a.type,
                 a.flags,

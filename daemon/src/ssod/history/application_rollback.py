@@ -1,8 +1,11 @@
 """Brings back a whole application as it was at a time: first its definition and its grants, then its entries, page by page.
 
+It gives no right back that was taken away. A deleted application gets the rights that it had at its deletion.
+
 Each page is a request and a transaction. An interrupted rollback can be run again, and then changes only the rest.
 """
 
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
@@ -10,12 +13,20 @@ from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
 from ssod.applications.service import ApplicationService
+from ssod.applications.withheld_rights import limit_rights, without_rights
 from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.durations import format_precise_timestamp
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
 from ssod.core.newest import newer_row_error
-from ssod.core.restore import GAP_IN_HISTORY, LOST_IN_RESTORE, find_repaired_version, target_at_time, target_of_undelete
+from ssod.core.restore import (
+    GAP_IN_HISTORY,
+    LOST_IN_RESTORE,
+    STAYS_DISABLED,
+    find_repaired_version,
+    target_at_time,
+    target_of_undelete,
+)
 from ssod.core.rights import RowId, Withdrawal
 from ssod.core.withdrawal_keys import RemovedField, to_key
 from ssod.db.clock import from_microseconds
@@ -47,7 +58,8 @@ class RollbackPage(NamedTuple):
 
 class _Goal(NamedTuple):
     """`definition` is None if the present one is right. `grants` are those that changes of the definition have deleted.
-    With `is_lost`, nobody knows the definition of that time, so the present one stays.
+    With `is_lost`, nobody knows the definition of that time, so the present one stays. `withheld` describes the rights of that
+    time that `definition` lacks.
     """
 
     time: int
@@ -55,6 +67,7 @@ class _Goal(NamedTuple):
     grants: list[UnitCredential]
     is_undelete: bool
     is_lost: bool = False
+    withheld: Sequence[str] = ()
 
 
 class ApplicationRollback(ServiceBase):
@@ -133,7 +146,10 @@ class ApplicationRollback(ServiceBase):
         # Lower limits would remove the versions that are needed to undo this rollback.
         limits = definition.history.at_least((stored or old[max(old)].application).history)
         own = [each for _unused, each in sorted(old.items()) if each.application.created_at == definition.created_at]
-        return _Goal(time, definition._replace(history=limits), [grant for each in own for grant in each.grants], False)
+        definition, withheld = limit_rights(
+            definition._replace(history=limits), _last_rights([each.application for each in own], stored, records)
+        )
+        return _Goal(time, definition, [grant for each in own for grant in each.grants], False, withheld=withheld)
 
     async def _goal_of_undelete(self, name: str, stored: Application | None, records: Sequence[ChangeRecord]) -> _Goal | None:
         """None if the application has never been deleted."""
@@ -177,7 +193,7 @@ class ApplicationRollback(ServiceBase):
         is_replaced = stored is not None and (stored.created_at, stored.type) != (application.created_at, application.type)
         grants = await self._plan_grants(application, goal, is_replaced=dry_run and is_replaced)
         changes += await self._apply_grants(permit, grants, dry_run=dry_run)
-        problems = [f"the definition: {LOST_IN_RESTORE}"] * goal.is_lost + grants.problems
+        problems = [f"the definition: {LOST_IN_RESTORE}"] * goal.is_lost + [*goal.withheld, *grants.problems]
         kind = _kind_of_entries(application)
         if not goal.is_undelete:
             gaps = await self._executor(self._repository.list_unrecorded_changes, name, kind, goal.time, MAX_LISTED_GAPS)
@@ -204,14 +220,15 @@ class ApplicationRollback(ServiceBase):
     async def _plan_grants(self, application: Application, goal: _Goal, *, is_replaced: bool) -> GrantPlan:
         fields = {field.name for field in application.fields}
         present = [] if is_replaced else await self._executor(self._grants.list_grants, application.name)
-        first_changes, signed_later = dict[str, ChangeRecord](), set[str]()
-        if not goal.is_undelete:
-            first_changes, signed_later = await self._executor(self._repository.find_grant_changes, application.name, goal.time)
+        later, signed_later = await self._executor(self._repository.find_grant_changes, application.name, goal.time)
+        # If a grant has a second change, a person may have removed it.
+        change_counts = Counter(each.name for each in later)
+        saved = [each for each in goal.grants if each.field in fields and change_counts[each.name] <= 1]
         facts = GrantFacts(
             present=[each for each in present if each.field in fields],
-            saved=[each for each in goal.grants if each.field in fields],
-            first_changes=first_changes,
-            signed_later=signed_later,
+            saved=saved,
+            first_changes={} if goal.is_undelete else {each.name: each for each in later},
+            signed_later=() if goal.is_undelete else signed_later,
         )
         return plan_grants(facts)
 
@@ -249,9 +266,24 @@ class ApplicationRollback(ServiceBase):
         entries = await self._restorer.restore(permit, application, kind, targets, goal.time, dry_run=dry_run) if targets else []
         if len(entries) < len(targets):
             last = entries[-1].step.name
+        withheld = [f"mapping {each.step.name}: {STAYS_DISABLED}" for each in entries if each.step.warning == STAYS_DISABLED]
         return RollbackPage(
-            [], [], [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
+            [], withheld, [each for each in entries if each.step.action != "none"], None if last is None else _format_cursor(last)
         )
+
+
+def _last_rights(own: Sequence[Application], stored: Application | None, records: Sequence[ChangeRecord]) -> Application:
+    """The rights that an application gives now, or gave at its deletion. `own` are its old definitions, oldest first. A removed
+    field has its last mask.
+    """
+    if stored is not None and stored.created_at == own[-1].created_at:
+        last = stored
+    elif any(each.action == "delete" and each.replaced == own[-1].version for each in records):
+        last = own[-1]
+    else:  # its last definition is unreadable
+        last = without_rights(own[-1])
+    fields = {field.name: field for each in (*own, last) for field in each.fields}
+    return last._replace(fields=tuple(fields.values()))
 
 
 def _goal_without_definition(name: str, stored: Application | None, time: int) -> _Goal:

@@ -8,8 +8,9 @@ from ssod.db.records import UnitCredential
 
 
 class GrantFacts(NamedTuple):
-    """`saved` are the grants that were deleted with a definition since the time. `first_changes` has the first record of each grant
-    after the time, by its name. `signed_later` names present grants that were written after it, maybe without a record.
+    """`saved` are the grants that were deleted with a definition since the time, and have no other change. `first_changes` has the
+    first record of each grant after the time, by its name. `signed_later` names present grants that were written after it,
+    maybe without a record.
     """
 
     present: Sequence[UnitCredential]

@@ -22,6 +22,7 @@ from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_vers
 from ssod.core.newest import Known, choose, newer_row_error
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
+from ssod.core.value_copies import VersionDigests
 from ssod.core.withdrawal_keys import DestroyedVersion, to_key
 from ssod.db import schema as t
 from ssod.db.applications import parse_application, read_live_application
@@ -159,26 +160,14 @@ class HistoryRepository(Repository):
             content = read_old_version(connection, entry, version.number)
             return None if is_destroyed(connection, entry, content) else content
 
-    def find_same_values(
-        self, application: Application, entry: Entry, versions: Collection[int], public: Collection[str]
-    ) -> tuple[list[int], list[int]]:
-        """The other versions that have a value of these versions, and such versions of NAME.next. Ignores `public` fields."""
+    def read_digests(self, application: Application, entry: Entry) -> tuple[VersionDigests, VersionDigests]:
+        """The digests of the masked values of the entry, and those of NAME.next."""
         with self._database.read_only_connection() as connection:
-            own, staged = (
-                {
-                    number: {
-                        hashlib.sha256(value.encode()).digest()
-                        for field, value in content.values.items()
-                        if value and field not in public
-                    }
-                    for number, content in read_all_versions(connection, application, each)
-                    if content is not None and (each is entry or content.created_at == application.created_at)
-                }
-                for each in (entry, entry._replace(name=entry.name + PENDING_SUFFIX))
-            )
-        wanted = set[bytes]().union(*(own.get(number, ()) for number in versions))
-        others = sorted(number for number, each in own.items() if number not in versions and each & wanted)
-        return others, sorted(number for number, each in staged.items() if each & wanted and entry.kind == "config")
+            own = _read_digests(connection, application, entry, with_namesakes=True)
+            if entry.kind != "config":
+                return own, VersionDigests({}, 0)
+            staged = entry._replace(name=entry.name + PENDING_SUFFIX)
+            return own, _read_digests(connection, application, staged, with_namesakes=False)
 
     def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
         """Up to `limit` changes in these periods and not after `until`, newest first."""
@@ -274,3 +263,16 @@ def read_all_versions(
     yield from read_old_versions(connection, entry)
     for stored in read_entries(connection, entry.kind, entry.application, [entry.name]).values():
         yield stored.version, open_entry(connection.signer, entry.kind, application, stored).archived
+
+
+def _read_digests(connection: SigningConnection, application: Application, entry: Entry, *, with_namesakes: bool) -> VersionDigests:
+    public = {field.name for field in application.fields if not field.masked}
+    by_version = {
+        number: frozenset(
+            hashlib.sha256(value.encode()).digest() for field, value in content.values.items() if value and field not in public
+        )
+        for number, content in read_all_versions(connection, application, entry)
+        if content is not None and (with_namesakes or content.created_at == application.created_at)
+    }
+    live = read_entries(connection, entry.kind, entry.application, [entry.name])
+    return VersionDigests(by_version, live[entry.name].version if live else 0)

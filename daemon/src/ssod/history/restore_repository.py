@@ -45,7 +45,7 @@ from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import VersionConflict
-from ssod.history.repository import Entry, OldDefinition, is_destroyed, open_version, read_old_definition
+from ssod.history.repository import Entry, OldDefinition, is_destroyed, open_version, read_old_definition, read_old_version
 from ssod.mappings.repository import read_account_owners, release_accounts
 
 _H, _OLD, _M = t.history.c, t.old_version.c, t.mapping.c
@@ -112,15 +112,15 @@ class RestoreRepository(Repository):
         with self._database.read_only_connection() as connection:
             return read_periods(connection, application)
 
-    def find_grant_changes(self, application: str, time: int) -> tuple[dict[str, ChangeRecord], set[str]]:
-        """Returns `first_changes` and `signed_later` of GrantFacts."""
+    def find_grant_changes(self, application: str, time: int) -> tuple[list[ChangeRecord], set[str]]:
+        """Returns the changes of grants after this time, newest first, and `signed_later` of GrantFacts."""
         with self._database.read_only_connection() as connection:
             changes = _changes_after(connection, application, "application", time) & (_H.name != application)
             records = map(record_from_row, connection.execute(select(t.history).where(changes).order_by(_H.at.desc())))
-            first_changes = {each.name: each for each in records if each.made_at > time}
+            later = [each for each in records if each.made_at > time]
             grants = connection.execute(select(t.unit_credential).filter_by(application=application)).mappings()
             signatures = {grant_from_row(row).name: connection.signer.inspect(UNIT_GRANTS, row).signature for row in grants}
-        return first_changes, {name for name, each in signatures.items() if each is not None and each.signed_at > time}
+        return later, {name for name, each in signatures.items() if each is not None and each.signed_at > time}
 
     def read_definitions(self, application: str, versions: Collection[int]) -> dict[int, OldDefinition]:
         """Leaves out versions that are gone or unreadable."""
@@ -260,14 +260,18 @@ def _plan_steps(
         entry = Entry(application.name, kind, name)
         old = open_version(connection, entry, wanted[name], envelopes.get(name))
         is_kept = name in envelopes and not is_destroyed(connection, entry, old)
+        last, newest_version = current, max(newest[application.name, name])
+        if kind == "mapping" and name not in live and newest_version != wanted[name]:
+            last = read_old_version(connection, entry, newest_version)
         return Candidate(
             live[name].version if name in live else 0,
             current,
-            max(newest[application.name, name]),
+            newest_version,
             is_kept,
             old if is_kept else None,
             activated.get(name, 0) > wanted[name],
             find_void_fields(records.get(name, ()), wanted[name], old.updated_at if old else 0, destination.removed_at),
+            last is not None and bool(last.attributes.get("disabled_by_administrator")),
         )
 
     return [plan_step(each, candidate(each.name), destination) for each in targets[: len(names)]]

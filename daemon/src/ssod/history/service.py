@@ -1,5 +1,6 @@
 """Shows, brings back and destroys the versions of one configuration or mapping. Nothing here returns the values of a mapping."""
 
+import shlex
 from collections.abc import Collection
 from functools import partial
 from typing import NamedTuple
@@ -15,7 +16,9 @@ from ssod.core.config_notes import ConfigNotes
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import ABSENT_STATES, ENTRY_NOUNS, WHY_VERSION_IS_GONE, ChangeRecord, EntryKind, Version
 from ssod.core.namesakes import ALL_TIMES, Periods
+from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.restore import Step, Target, was_disabled_by_user_since
+from ssod.core.value_copies import Copies, find_copies, find_old_copies
 from ssod.db.clock import from_microseconds
 from ssod.db.config_notes import find_certificates
 from ssod.db.records import Application, ConfigRecord
@@ -146,9 +149,7 @@ class HistoryService(ServiceBase):
         """Raises VersionNotFound. Masked values are there only with `reveal`."""
         entry = Entry(application_name, "config", name)
         permit, application = await self._authorize(call, entry, "read old versions")
-        if reveal:
-            self._authorizer.require_application_enabled(application)
-        self._authorizer.require_sso_enabled()
+        self._authorizer.require_application_enabled(application)
         key_id = self._node.keyring_for_decryption().current.id.hex()
         history = await self._read_for_version(permit, application, entry, number)
         version = history.require_kept(number)
@@ -264,7 +265,8 @@ class HistoryService(ServiceBase):
         self, call: Call, entry: Entry, numbers: Collection[int] | None, *, dry_run: bool, like_openbao: bool = False
     ) -> DestroyedVersions:
         """Remove versions for good, or all if `numbers` is None. Refuses the current version, and one that has never existed. With
-        `like_openbao`, it deletes the entry for the former, and ignores the latter.
+        `like_openbao`, it deletes the entry for the former, and ignores the latter. Without it, it also refuses to leave a
+        destroyed value in another old version.
         """
         permit, application = await self._authorize_change(call, entry, destroys=True)
         history = await self._read(permit, application, entry)
@@ -283,9 +285,10 @@ class HistoryService(ServiceBase):
         destroyed, same_values, same_pending = sorted(stored.intersection(numbers)), list[int](), list[int]()
         if destroyed and not like_openbao:
             permit.audit("compare old versions", str(entry), self._node.keyring_for_decryption().current.id.hex())
-            public = {field.name for field in application.fields if not field.masked}
-            found, same_pending = await self._executor(self._repository.find_same_values, application, entry, destroyed, public)
-            same_values = [number for number in found if number in stored]
+            own, pending = await self._executor(self._repository.read_digests, application, entry)
+            own = own._replace(by_version={number: each for number, each in own.by_version.items() if number in stored})
+            _require_no_old_copies(entry, destroyed, find_old_copies(own, pending, destroyed))
+            same_values, same_pending = find_copies(own, pending, destroyed)
         if destroyed and not dry_run:
             for number in destroyed:
                 permit.audit("destroy version", f"{entry} version {number}")
@@ -293,3 +296,16 @@ class HistoryService(ServiceBase):
                 self._repository.destroy, entry, destroyed, self._author(permit), include_current=like_openbao
             )
         return DestroyedVersions(destroyed, same_values, same_pending)
+
+
+def _require_no_old_copies(entry: Entry, destroyed: list[int], copies: Copies) -> None:
+    def command(name: str, versions: list[int]) -> str:
+        words = shlex.join(["ssoctl", entry.kind, "destroy", entry.application, name])
+        return f"`{words} {' '.join(f'--version {number}' for number in sorted(versions))}`"
+
+    if copies.own or copies.pending:
+        first = f"{command(entry.name + PENDING_SUFFIX, copies.pending)}, and then " if copies.pending else ""
+        raise RollbackRefused(
+            f"other old versions have the same masked values, so nothing of {entry} was destroyed",
+            next_step=f"destroy them too: run {first}{command(entry.name, [*destroyed, *copies.own])}",
+        )

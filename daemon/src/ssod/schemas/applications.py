@@ -20,6 +20,16 @@ class Field(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     label: Annotated[str, msgspec.Meta(max_length=MAX_FIELD_LABEL_LENGTH)] = ""
 
 
+class FieldSpec(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A field as a request declares it. Without `masked`, a stored field stays as it is, and a new one is masked if its name
+    suggests a secret.
+    """
+
+    name: str
+    masked: bool | msgspec.UnsetType = msgspec.UNSET
+    label: Annotated[str, msgspec.Meta(max_length=MAX_FIELD_LABEL_LENGTH)] = ""
+
+
 class ApplicationType(StrEnum):
     """What an application stores: credentials for single users, for groups or for hosts, or configurations."""
 

@@ -21,10 +21,11 @@ class Replacement(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 class Imported(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The result of an import: how many entries were created or replaced (or would be, in a dry run), and how many existed
-    already with the same content.
+    already with the same content. `withheld` describes the rights that the import has not given, if there are any.
     """
 
     created: Counts
     unchanged: Counts
     replaced: Counts = Counts()
     replacements: list[Replacement] = []
+    withheld: list[Replacement] | msgspec.UnsetType = msgspec.UNSET

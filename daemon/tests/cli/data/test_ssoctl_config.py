@@ -361,9 +361,11 @@ def test_generate_sends_a_rule_and_says_which_fields_keep_their_value(config_sso
         "limits": {"versions": 10, "days": 90},
         "versions": [each | {"state": "kept", "deleted": None, "destroyed": None} for each in versions],
     }
-    result = ssoctl("config", "put", "billing", "db", "--generate", "password", "--generate", "pin", "--length", "6")
-    assert "for pin, which version 3 has removed. If the old one is in use: ssoctl config rollback billing db --to 2" in result.err
-    assert config_ssod.requests[-2].body == {
+    command = ("config", "put", "billing", "db", "--generate", "password", "--generate", "pin", "--length", "6")
+    assert "for pin, which version 3 has removed" in ssoctl(*command).err
+    assert config_ssod.request_lines() == [f"GET {PATH}/history"]
+    result = ssoctl(*command, "--yes")
+    assert config_ssod.requests[-1].body == {
         "properties": {},
         "merge": True,
         "generate": {"password": {"length": 6}, "pin": {"length": 6}},

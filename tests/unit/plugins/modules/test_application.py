@@ -56,7 +56,7 @@ def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
         {"flags": {"ticket_timeout": 60}},
         {"history": {"days": 90}},
         {"administrators": ["group:admins"]},
-        {"fields": [{"name": "host"}, {"name": "password"}]},
+        {"fields": [{"name": "host"}, {"name": "password", "masked": False}]},
         {"fields": [{"name": "host"}, {"name": "password", "masked": True}, {"name": "port"}]},
         {"fields": [{"name": "host", "label": "Host"}, {"name": "password", "masked": True}]},
         {"fields": [{"name": "password", "masked": True}, {"name": "host"}]},
@@ -192,3 +192,11 @@ def test_users_are_not_added_to_a_misspelt_application(rig: Rig) -> None:
 @pytest.mark.parametrize("options", [{"remove_users": ["web1"]}, {"remove_users": ["certificate:*"]}, {"remove_users": ["user:a"], "state": "absent"}])
 def test_removal_that_would_do_something_else_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     assert (rig.run("application", name="payroll", **options)["problem"], ssod.write_requests()) == ("invalid-value", [])
+
+
+def test_field_without_masked_keeps_its_mask_or_gets_it_from_its_name(rig: Rig, ssod: FakeSsod) -> None:
+    rig.run("application", name="shop", fields=[{"name": "url", "masked": True}, {"name": "key", "masked": False}])
+    fields = [{"name": "url"}, {"name": "key"}, {"name": "port"}, {"name": "api_token"}, {"name": "token_url", "masked": False}]
+    ssod.calls.clear()
+    rig.assert_idempotent("application", name="shop", fields=fields)
+    assert [each["name"] for each in ssod.state["applications"]["shop"]["fields"] if each["masked"]] == ["url", "api_token"]

@@ -9,8 +9,8 @@ import msgspec
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.durations import PAST_TIME_HELP, parse_past_time
-from ssod.cli.common.errors import CliError, CommandRefused
+from ssod.cli.common.durations import parse_past_time
+from ssod.cli.common.errors import CliError, CommandRefused, UsageError
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun
 from ssod.cli.common.output import echo, print_indented_json
 from ssod.cli.common.progress import progress_bar
@@ -18,7 +18,7 @@ from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
 from ssod.cli.common.session import CliSession, get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.data.history_text import describe_restored
-from ssod.core.durations import format_precise_timestamp
+from ssod.core.durations import format_precise_timestamp, lacks_zone
 from ssod.schemas.history import RestoredApplication, RestoredEntry
 
 # A longer plan would push the question's first lines off the screen.
@@ -58,13 +58,26 @@ def rollback(
     name: ApplicationName,
     to: Annotated[
         str,
-        typer.Option("--to", metavar="TIME", help=f"Undo all changes after this time; one at this time stays. {PAST_TIME_HELP}"),
+        typer.Option(
+            "--to",
+            metavar="TIME",
+            help="Undo all changes after this time; one at this time stays. Give how long ago (30m, 12h, 7d), or a time with its"
+            " zone: 2026-11-23T10:00+01:00.",
+        ),
     ],
     dry_run: DryRun = False,
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Bring an application and its configurations or mappings back to a time. What was created since then is deleted."""
+    """Bring an application and its configurations or mappings back to a time. What was created since then is deleted.
+
+    A right that was taken away since does not come back. The output names the command that gives it.
+    """
+    if lacks_zone(to):
+        raise UsageError(
+            f"{to} has no time zone, so it may be hours off; nothing was changed",
+            next_step="add the zone, as in 2026-11-23T10:00+01:00 or 2026-11-23T09:00Z, or write how long ago: 30m",
+        )
     time = format_precise_timestamp(parse_past_time(to, datetime.now(UTC)))
     _restore(get_session(context), name, time, dry_run=dry_run, yes=yes, as_json=as_json)
 
@@ -91,7 +104,7 @@ def _restore(session: CliSession, name: str, to: str | None, *, dry_run: bool, y
     if result.skipped:
         raise CommandRefused(
             f"not everything of application {name} can be brought back: {result.skipped:,} skipped",
-            next_step=f"see `ssoctl changes {name}`, and roll back or write the skipped entries one by one",
+            next_step=f"see `ssoctl changes {name}`, and handle each line with SKIPPED by itself",
         )
 
 

@@ -48,7 +48,11 @@ def put(  # noqa: PLR0913  the parameters are the flags
     ],
     if_version: IfVersion = None,
     accept_data_loss: Annotated[
-        bool, typer.Option("--accept-data-loss", help="Continue even if this deletes stored data. Try it with --dry-run first.")
+        bool,
+        typer.Option(
+            "--accept-data-loss",
+            help="Continue even if this deletes stored data, or takes the name of a deleted application. Try --dry-run first.",
+        ),
     ] = False,
     dry_run: DryRun = False,
     as_json: AsJson = False,
@@ -109,7 +113,7 @@ def enable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = F
 
 @app.command()
 def disable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
-    """Disable an application on every server. Nobody gets its secret values, but they are kept."""
+    """Disable an application on every server. Nobody gets its values, but they are kept."""
     _patch_application(get_session(context).client, name, lambda _: {"enabled": False}, dry_run=dry_run, as_json=as_json)
 
 

@@ -41,7 +41,7 @@ from ssod.cli.data.config_input import (
 )
 from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
-from ssod.cli.data.generation import generation_rules, warn_of_second_values
+from ssod.cli.data.generation import confirm_second_values, generation_rules
 from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Config, Configs, ConfigWritten
@@ -172,11 +172,11 @@ def put(  # noqa: PLR0913  the parameters are the flags
     path = _config_api_path(application, name)
     if file is not None and not dry_run and not yes and is_output_on_terminal():
         _confirm_field_removals(client, application, name, body)
+    if rules and not yes:
+        confirm_second_values(client, application, name, rules)
     response = client.send_change(
         "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
     )
-    if (generated := rules.keys() & response.document.changes.added) and response.document.version > 1:
-        warn_of_second_values(client, application, name, generated)
     if as_json:
         print_indented_json(response.raw)
     else:

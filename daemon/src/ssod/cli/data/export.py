@@ -10,7 +10,7 @@ import msgspec
 import typer
 
 from ssod.cli.common.client import SsodClient, api_path
-from ssod.cli.common.errors import CliError
+from ssod.cli.common.errors import CliError, CommandRefused
 from ssod.cli.common.files import check_output_path, stream_size, write_private_file
 from ssod.cli.common.options import AsJson, DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json
@@ -53,7 +53,7 @@ def _fetch_export_pages(client: SsodClient) -> Iterator[Page]:
         query = "?" + urlencode({"after": after})
 
 
-def import_store(
+def import_store(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     file: Annotated[Path, path_argument("A file that `export` has written; `-` for standard input.")],
@@ -68,13 +68,16 @@ def import_store(
     replace: Annotated[
         bool, typer.Option("--replace", help="Replace entries that exist and are different. Try it with --dry-run first.")
     ] = False,
+    with_rights: Annotated[
+        bool, typer.Option("--with-rights", help="Also give the rights in the file, even those that were taken away since.")
+    ] = False,
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
     """Import a file that `export` has written.
 
     Existing entries are left alone if they are equal. If one is different, the import is refused, unless you give --replace. An
-    import deletes no entry.
+    import deletes no entry. Without --with-rights, it gives no right, except in an application with a new name.
     """
     session = get_session(context)
     with open_seekable(file) as stream:
@@ -82,14 +85,15 @@ def import_store(
             entries = ExportFile(file, stream, advance, only or ())
         if replace and not dry_run:
             # Otherwise, a file of another environment would replace applications and roles before ssod refuses its first value.
-            ImportRun(session, str(file), replace=True, dry_run=True).import_file(entries, quiet=as_json)
-        run = ImportRun(session, str(file), replace=replace, dry_run=dry_run)
+            ImportRun(session, str(file), replace=True, dry_run=True, with_rights=with_rights).import_file(entries, quiet=as_json)
+        run = ImportRun(session, str(file), replace=replace, dry_run=dry_run, with_rights=with_rights)
         run.import_file(entries, quiet=as_json)
     if as_json:
         report = {"created": run.created, "unchanged": run.unchanged, "replaced": run.replaced, "replacements": run.replacements}
-        print_indented_json(msgspec.json.encode(report))
+        print_indented_json(msgspec.json.encode(report | {"withheld": run.withheld}))
     else:
         _print_import_report(run, replace=replace, dry_run=dry_run)
+    run.require_nothing_withheld("give those that you want one by one, or all with --with-rights")
 
 
 def _print_import_report(run: "ImportRun", *, replace: bool, dry_run: bool) -> None:
@@ -109,14 +113,18 @@ def _print_import_report(run: "ImportRun", *, replace: bool, dry_run: bool) -> N
 class ImportRun:
     """The progress of an import."""
 
-    def __init__(self, session: CliSession, source: str, *, dry_run: bool, replace: bool = False) -> None:
+    def __init__(
+        self, session: CliSession, source: str, *, dry_run: bool, replace: bool = False, with_rights: bool = False
+    ) -> None:
         self._client = session.client
         self._steps = session.steps
         self._source = source
         self._dry_run = dry_run
         self._replace = replace
+        self._with_rights = with_rights
         self.created, self.replaced, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _unused in range(3))
         self.replacements: list[Replacement] = []
+        self.withheld: list[Replacement] = []
         self._exists: dict[str, bool] = {}
 
     @property
@@ -132,6 +140,14 @@ class ImportRun:
             for batch in split_import_batches(entries, self._keeps_application if self._dry_run else None):
                 self.import_batch(batch)
                 advance(self.processed_count, self.processed_count)
+
+    def require_nothing_withheld(self, next_step: str) -> None:
+        if self.withheld:
+            raise CommandRefused(
+                f"everything else {'would be' if self._dry_run else 'is'} imported, but not these rights",
+                conditions=[f"{each.entry}: {sentence}" for each in self.withheld for sentence in each.changes],
+                next_step=next_step,
+            )
 
     def _keeps_application(self, application: str) -> bool:
         if self._replace:
@@ -154,9 +170,11 @@ class ImportRun:
             self.replaced[batch.section] += getattr(response.replaced, batch.section)
             self.unchanged[batch.section] += getattr(response.unchanged, batch.section)
             self.replacements += [each for each in response.replacements if each.section == batch.section]
+            self.withheld += [each for each in response.withheld or () if each.section == batch.section]
 
     def _send_batch(self, batch: ImportBatch) -> Imported:
-        path = api_path("import", query={"replace": "true"} if self._replace else None)
+        flags = {"replace": self._replace, "with_rights": self._with_rights}
+        path = api_path("import", query={name: "true" for name, is_set in flags.items() if is_set})
         if self._dry_run:
             return self._client.preview_change("POST", path, batch.body, Imported).document
         check_command = "ssoctl export"

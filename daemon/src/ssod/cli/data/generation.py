@@ -1,11 +1,11 @@
-"""What `config put --generate` sends, and what it says about the answer."""
+"""What `config put --generate` sends, and when it asks first."""
 
-from contextlib import suppress
+from collections.abc import Collection
 from itertools import pairwise
 
 from ssod.cli.common.client import SsodClient, api_path
-from ssod.cli.common.errors import CliError, UsageError
-from ssod.cli.common.output import warn
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.prompts import confirm
 from ssod.schemas.history import History
 
 
@@ -16,14 +16,17 @@ def generation_rules(fields: list[str], length: int | None, characters: str | No
     return dict.fromkeys(fields, rule)
 
 
-def warn_of_second_values(client: SsodClient, application: str, name: str, generated: set[str]) -> None:
+def confirm_second_values(client: SsodClient, application: str, name: str, generated: Collection[str]) -> None:
     """A target may still expect the value of a field that was removed by accident."""
-    with suppress(CliError):  # the change is made
-        history = client.get(api_path("applications", application, "config", name, "history"), History).document
-        for newer, older in pairwise(history.versions):
-            if older.state == "kept" and newer.written and (removed := sorted(generated.intersection(newer.written.removed))):
-                warn(
-                    f"this generates a new value for {', '.join(removed)}, which version {newer.version} has removed. If the old"
-                    f" one is in use: ssoctl config rollback {application} {name} --to {older.version}"
-                )
-                return
+    history = client.get_or_none(api_path("applications", application, "config", name, "history"), History, "config-not-found")
+    undecided = set(generated)
+    for newer, older in pairwise(history.versions if history else ()):
+        if newer.written is None:
+            continue
+        if older.state == "kept" and (removed := sorted(undecided.intersection(newer.written.removed))):
+            confirm(
+                f"generate a new value for {', '.join(removed)}, which version {newer.version} has removed. If the old one is in"
+                f" use, run `ssoctl config rollback {application} {name} --to {older.version}` instead",
+                yes=False,
+            )
+        undecided -= set(newer.written.fields)

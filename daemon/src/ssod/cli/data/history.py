@@ -133,7 +133,7 @@ def _destroy(context: typer.Context, entry: _Entry, versions: list[int], *, dry_
     else:
         echo(f"{entry}: nothing to change; the history does not have {format_versions(versions)}")
     if result.same_values:
-        warn(f"one of the masked values is also in {format_versions(result.same_values)} of {entry}")
+        warn(f"one of the masked values is still in use, and is also in {format_versions(result.same_values)} of {entry}")
     if result.same_pending_values:
         warn(f"one of the masked values is also in {format_versions(result.same_pending_values)} of {entry}{PENDING_SUFFIX}")
     warn(f"older backups of the SSO database, and older exports, still contain {subject}")

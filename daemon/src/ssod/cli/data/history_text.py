@@ -47,8 +47,9 @@ def describe_change(change: RecordedChange) -> str:
 
 def describe_restored(entry: RestoredEntry, *, dry_run: bool) -> str:
     verb = "would be" if dry_run else "is"
+    warnings = [f"WARNING: {entry.warning}"] if entry.warning else []
     if entry.action == "none":
-        return f"nothing to change; it stays at version {entry.version}"
+        return "; ".join([f"nothing to change; it stays at version {entry.version}", *warnings])
     if entry.action == "skip":
         return f"SKIPPED: {entry.problem}"
     if entry.action == "delete":
@@ -59,4 +60,4 @@ def describe_restored(entry: RestoredEntry, *, dry_run: bool) -> str:
         parts += [f"changed: {', '.join(entry.fields)}"] if entry.fields else []
     if entry.left_out:
         parts.append(f"left out, because its field was removed: {', '.join(entry.left_out)}")
-    return "; ".join([*parts, *([f"WARNING: {entry.warning}"] if entry.warning else [])])
+    return "; ".join([*parts, *warnings])

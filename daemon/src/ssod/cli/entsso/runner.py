@@ -79,6 +79,7 @@ class ImportPlanRunner:
                 self._change_mappings(name, mappings[start : start + MAX_BATCH_ENTRIES])
         for config in self._plan.configs:
             self._put_config(config)
+        importer.require_nothing_withheld("to give them, run the command again with --replace")
 
     def _report_progress(self, steps: int) -> None:
         self._done += steps
