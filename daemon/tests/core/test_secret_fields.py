@@ -5,7 +5,9 @@ import pytest
 from ssod.core.secret_fields import is_secret_name
 
 
-@pytest.mark.parametrize("name", ["password", "dbpassword", "DB_PASS", "api_token", "clientSecret", "APIKey", "tls.key", "PIN", "pwd2"])
+@pytest.mark.parametrize(
+    "name", ["password", "dbpassword", "DB_PASS", "api_token", "clientSecret", "APIKey", "tls.key", "PIN", "pwd2"]
+)
 def test_name_suggests_a_secret(name: str) -> None:
     assert is_secret_name(name)
 
