@@ -28,3 +28,4 @@ bugfixes:
   - >-
     cluster - write a member's IP address into ``corosync.conf`` if its name has begun to resolve to a loopback address. Before, the run only
     warned, and Corosync did not find the others after a restart. If the address is not certain, the run refuses: set ``sso_cluster_link_address``.
+  - An enabled application can lose its last user, and stays enabled. An import accepts such an application too.

@@ -86,6 +86,16 @@ def test_removed_client_is_in_no_list_so_even_an_unknown_key_gets_nothing(server
     assert not change_access(server, "web3", "absent").changed
 
 
+def test_application_stays_enabled_without_its_last_client_and_its_export_can_be_imported(server: Server) -> None:
+    store(server, "lonely", users=["certificate:web7"])
+    assert change_access(server, "web7", "absent").changed
+    application = server.ok("GET", "/v1/applications/lonely")
+    assert (application["enabled"], application["users"]) == (True, [])
+    page = server.ok("GET", "/v1/export")
+    assert "lonely" in json.dumps(page["applications"])
+    server.ok("POST", "/v1/import?dry_run=true", {"format": page["format"], "applications": page["applications"]})
+
+
 @pytest.mark.parametrize(("name", "words"), [("web9", "check the name"), ("M1", "m1 is an enrolled server")])
 def test_removal_refuses_a_name_that_is_no_client(server: Server, name: str, words: str) -> None:
     assert words in change_access(server, name, "absent")["msg"]

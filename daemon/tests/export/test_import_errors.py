@@ -40,7 +40,6 @@ def test_valid_entries_have_no_errors() -> None:
         ("applications", [STORE | {"fields": [{"name": "x", "masked": True}, {"name": "x"}]}], "declares a field twice"),
         ("applications", [STORE | {"users": ["ann"]}], "not a valid principal"),
         ("applications", [STORE | {"administrators": ["ann"]}], "not a valid principal"),
-        ("applications", [STORE | {"enabled": True}], "application store: "),
         ("roles", [ROLE, ROLE], "is there 2 times"),
         ("roles", [ROLE | {"role": "root"}], "there is no role root"),
         ("roles", [ROLE | {"members": ["ann"]}], "not a valid principal"),

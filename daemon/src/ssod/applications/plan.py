@@ -89,6 +89,13 @@ def unusable_application_reasons(application: Application) -> list[str]:
     return []
 
 
+def may_stay_without_users(before: Application | None, desired: Application) -> bool:
+    """The last user can be taken out of an enabled application. To disable it instead would also stop its units."""
+    if before is None or not before.enabled or before.type is not desired.type:
+        return False
+    return len({*before.users, *before.administrators} - {*desired.users, *desired.administrators}) <= 1
+
+
 def plan_application_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
     """Each item of the plan is a sentence. The data that `destroys` lists is then only in the history, if at all."""
     if before is None:

@@ -12,6 +12,7 @@ from ssod.applications.plan import (
     describe_data_deletions,
     describe_long_lists,
     describe_losses_in_copies,
+    may_stay_without_users,
     plan_application_change,
     unusable_application_reasons,
 )
@@ -86,7 +87,7 @@ class ApplicationService(ServiceBase):
                 f"the stored row of application {after.name} is rejected, so its type {before.type} may be forged",
                 next_step="name the type that the application must have",
             )
-        self._validate(after)
+        self._validate(before, after)
         if problems := describe_long_lists(before, after):
             raise InvalidValue(problems[0], next_step="name groups instead of their members", conditions=problems)
         current_principals = {*before.administrators, *before.users} if before else set()
@@ -214,7 +215,7 @@ class ApplicationService(ServiceBase):
             return None
 
     @staticmethod
-    def _validate(application: Application) -> None:
+    def _validate(before: Application | None, application: Application) -> None:
         require_valid_name("application", application.name)
         for principal in (*application.administrators, *application.users):
             check_principal(principal)
@@ -222,7 +223,7 @@ class ApplicationService(ServiceBase):
         if len(names) != len(set(names)):
             raise InvalidValue(f"application {application.name} declares a field twice")
         problems = unusable_application_reasons(application)
-        if application.enabled and problems:
+        if application.enabled and problems and not may_stay_without_users(before, application):
             raise ApplicationIncomplete(
                 f"application {application.name} cannot be enabled yet",
                 next_step="complete it, or leave it disabled",

@@ -11,7 +11,7 @@ from typing import TypeVar
 from msgspec import UNSET
 from msgspec.structs import asdict
 
-from ssod.applications.plan import complete_fields, unusable_application_reasons
+from ssod.applications.plan import complete_fields
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.config_notes import ConfigNotes
 from ssod.core.crypto import envelope
@@ -238,8 +238,6 @@ def _imported_application_errors(application: r.Application) -> Iterator[str]:
     )
     if len(fields) != len(set(fields)):
         yield f"{label} declares a field twice"
-    if application.enabled:
-        yield from (f"{label}: {condition}" for condition in unusable_application_reasons(application))
 
 
 def _imported_data_errors(imported: StoreRows, applications: Mapping[str, r.Application]) -> Iterator[str]:
