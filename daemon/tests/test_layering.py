@@ -156,6 +156,7 @@ def test_plugins_never_import_the_daemon() -> None:
     assert [path for path in files if statement.search(path.read_text())] == [
         PLUGINS / "module_utils/_environment_state.py",  # in the text of a program for the Python of ssod
         PLUGINS / "plugin_utils/_client/mock.py",
+        PLUGINS / "plugin_utils/_client/upgrade.py",  # in the text of a program, too
     ]
     shared = {f"ssod.deliveries.{name}" for name in ("template", "escapes", "formats", "errors")}
     for name in set().union(*(imports(SOURCE.parent / f"{each.replace('.', '/')}.py") for each in shared)):

@@ -234,7 +234,7 @@ def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Se
     for path, body in (
         ("/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]}),
         ("/v1/roles/sso_auditor", {"members": ["user:mail", "certificate:mail"]}),
-        ("/v1/applications/app", APPLICATION_MEMBERS),
+        ("/v1/applications/app", APPLICATION_MEMBERS | {"data_loss": "accept"}),
         ("/v1/applications/app/config/in", {"properties": {"host": "h"}}),
         ("/v1/applications/accounts", APPLICATION_MEMBERS | {"type": "individual"}),
     ):
