@@ -61,8 +61,7 @@ def read_ledger() -> Fields:
 def _summarize(ledger: t.Mapping[str, t.Any]) -> Fields:
     pruned, cancelled = ({(each["subject"], each["at"]) for each in ledger["records"] if each["kind"] == kind} for kind in ("prune", "cancel prune"))
     key_ids = {each["key_id"] for each in ledger["secrets"]} - {key_id for key_id, _at in pruned - cancelled}
-    names = {each["subject"] for each in ledger["records"] if each["kind"] == "remove server"}
-    removed = {name: [each["serial"] for each in ledger["revocations"] if each["name"] == name] for name in sorted(names)}
+    removed = sorted({each["subject"] for each in ledger["records"] if each["kind"] == "remove server"})
     return {"epoch": ledger["epoch"], "key_ids": sorted(key_ids), **({"removed": removed} if removed else {})}
 
 

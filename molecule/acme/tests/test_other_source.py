@@ -21,7 +21,7 @@ def test_timer_is_removed_with_its_server_and_comes_back_with_it(env: Environmen
     env.run_playbook("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=no")
     assert [host for host, count in units(env).items() if not count] == ["m2"]
     renew(env, "m2", "--new-key")  # the old key is revoked
-    for limit in ("all", "m2"):  # own certificates leave no ca.crl in the folder that could show the removal
+    for limit in ("all", "m2"):
         refusal = env.run_failing_playbook("site", "--limit", limit)
         assert ("m2 was removed from the environment" in refusal.text, refusal.changed) == (True, 0)
     env.run_playbook("site", "--check", "-e", "sso_returning_server=m2")

@@ -60,7 +60,7 @@ def test_active_member_becomes_a_plain_server_beside_a_quorum_device(env: Enviro
         assert env.ssh("c4", "find /etc/corosync /var/l*/pacemaker -name authkey -o -name 'cib*.*' -o -name 'pe-*' -o -name '*.log*'") == ""
         assert "would end the quorum" in env.ssh(others[0], "ssoctl check-health", check=False)
         assert "would have no quorum" in env.run_failing_playbook(*removal(others[0])).text
-        env.run_playbook("site")
+        env.run_playbook("site", "-e", "sso_returning_server=c4")
 
 
 def test_one_of_the_two_takes_over(cluster: Cluster) -> None:

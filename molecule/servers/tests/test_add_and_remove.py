@@ -100,6 +100,11 @@ def test_folder_without_the_revocation_is_refused_but_may_remove_a_server(env: E
     shutil.copy(tmp_path / "old/pki/ca.crl", env.state / "control/pki")
 
 
+def test_site_does_not_set_up_a_removed_server_that_is_still_in_the_inventory(env: Environment) -> None:
+    refusal = env.run_failing_playbook("site")
+    assert ("-e sso_returning_server=s2" in refusal.text, refusal.changed) == (True, 0)
+
+
 def test_removing_it_again_changes_nothing(env: Environment) -> None:
     assert env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no").changed == 0
 

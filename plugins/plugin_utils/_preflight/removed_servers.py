@@ -4,33 +4,23 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Keeps a run from an old checkout from setting up a server that a colleague has removed."""
+"""Keeps a run from setting up a removed server only because the inventory still has it."""
 
-import contextlib
-import pathlib
 import typing as t
-
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca import revoked_serials
 
 HostState = t.Mapping[str, t.Any]
 
 
-def removed_server_errors(*, states: t.Sequence[HostState], servers: t.Mapping[str, HostState], crl: str, is_restoring: bool) -> list[str]:
-    """`states` has the results of the module host_state, and `servers` has those of the hosts that this run would set up.
-
-    If the folder's `crl` has the removal, the inventory is as new as the folder, and lists the host on purpose.
-    """
+def removed_server_errors(*, states: t.Sequence[HostState], servers: t.Mapping[str, HostState], is_restoring: bool) -> list[str]:
+    """`states` has the results of the module host_state, and `servers` has those of the hosts that this run would set up."""
     ledgers = [ledger for state in states for ledger in state.get("host", {}).get("ledger", {}).get("environments", {}).values()]
-    known: set[int] = set()
-    with contextlib.suppress(OSError, ValueError):
-        known = revoked_serials(pathlib.Path(crl).read_bytes())
-    removed = {name for ledger in ledgers for name, serials in ledger.get("removed", {}).items() if {int(each, 16) for each in serials} - known}
+    removed = {name for ledger in ledgers for name in ledger.get("removed", ())}
     # A host that was added again has a ledger, and one that is off gets nothing.
     empty = {name: state["host"] for name, state in servers.items() if name in removed and state.get("host", {}).get("ledger", {}).get("environments") == {}}
     enrolled = {server["name"] for state in states for server in state.get("servers") or ()}
     return [
         f"{name} was removed from the environment, and this inventory would give it the master secret again. Take it out of group sso_servers,"
-        f" and run this again: you do not need a newer folder. To add the host on purpose, run this with -e sso_returning_server={name}"
+        f" and run this again. To add the host on purpose, run this with -e sso_returning_server={name}"
         for name, host in empty.items()
         # The wipe leaves the audit log. So a host without one is a new machine under the old name.
         if is_restoring or (host["has_audit_log"] and name not in enrolled)

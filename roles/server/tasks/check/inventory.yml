@@ -40,7 +40,6 @@
     _sso_removed_errors: >-
       {{ '_preflight.removed_servers.removed_server_errors' | holdfast.sso._decide(
            states=_sso_infos.values() | list + _sso_others, servers=dict(_sso_servers_to_set_up | zip(_sso_servers_to_set_up | map('extract', _sso_infos))),
-           crl=(sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path) ~ '/ca.crl',
            is_restoring=_sso_restores_database or _sso_lost_members is defined) }}
     _sso_servers_to_set_up: >-
       {{ ansible_play_hosts | select('in', groups['sso_servers'] | default([]))

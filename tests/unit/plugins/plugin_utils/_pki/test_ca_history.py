@@ -96,22 +96,18 @@ def test_incident_takes_no_revocation_back(folders: tuple[pathlib.Path, pathlib.
     ("change", "refused_by"),
     [
         ({}, {"site", "restore"}),
-        ({"crl": "missing.crl", "serial": "1"}, {"site", "restore"}),
-        ({"serial": "1"}, set()),
         ({"own_ledger": {"e1": {}}}, set()),
         ({"has_audit_log": False}, {"restore"}),
         ({"enrolled": [{"name": "m1"}]}, {"restore"}),
     ],
 )
-def test_no_run_sets_up_a_server_whose_removal_the_folder_lacks(
-    folders: tuple[pathlib.Path, pathlib.Path], change: dict[str, t.Any], refused_by: set[str]
-) -> None:
-    case: dict[str, t.Any] = {"serial": "2", "crl": "ca.crl", "own_ledger": {}, "has_audit_log": True, "enrolled": None, **change}
+def test_no_run_sets_up_a_removed_server(change: dict[str, t.Any], refused_by: set[str]) -> None:
+    case: dict[str, t.Any] = {"own_ledger": {}, "has_audit_log": True, "enrolled": None, **change}
     removed = {"host": {"ledger": {"environments": case["own_ledger"]}, "has_audit_log": case["has_audit_log"]}}
-    other = {"host": {"ledger": {"environments": {"e1": {"removed": {"m1": [case["serial"]]}}}}}, "servers": case["enrolled"]}
+    other = {"host": {"ledger": {"environments": {"e1": {"removed": ["m1"]}}}}, "servers": case["enrolled"]}
     servers: dict[str, t.Any] = {"m1": removed, "m2": other, "off": {}}
     for run in ("site", "restore"):
-        errors = removed_server_errors(states=list(servers.values()), servers=servers, crl=str(folders[0] / case["crl"]), is_restoring=run == "restore")
+        errors = removed_server_errors(states=list(servers.values()), servers=servers, is_restoring=run == "restore")
         assert bool(errors) == (run in refused_by)
 
 
