@@ -6,7 +6,7 @@ import asyncio
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from history_fixtures import OWNER, USER, OnServers, caller, config, now, read, roll_back, write
+from history_fixtures import FIELDS, OWNER, USER, OnServers, caller, config, define, now, read, roll_back, write
 from simulation import ADMIN, START_TIME, Host
 from sqlalchemy import text
 
@@ -247,6 +247,22 @@ def test_rollback_undoes_a_changed_password_only_by_its_version_and_spares_a_pen
         await stage(m1)
         steps = [each.step for each in (await roll_back(m1, "store", before)).entries]
         assert [(each.name, each.problem) for each in steps] == [("db", TARGET_HAS_NEWER), ("db.next", PENDING_STAYS)]
+
+    on_servers(scenario)
+
+
+def test_rollback_deletes_no_later_configuration_or_field_whose_password_a_target_has(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _s1: Host) -> None:
+        await define(m1, "store", fields=FIELDS[:1])
+        before = now()
+        await define(m1, "store")
+        await write(m1, "db", OLD)
+        password = await stage(m1)
+        await activate(m1)
+        done = await roll_back(m1, "store", before)
+        assert done.problems == ["field password stays, because a target may have its password"]
+        assert [(each.step.name, each.step.action) for each in done.entries] == [("db", "skip")]
+        assert await read(m1, "db") == (2, OLD | {"password": password})
 
     on_servers(scenario)
 

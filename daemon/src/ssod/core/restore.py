@@ -187,7 +187,7 @@ def plan_step(target: Target, stored: Candidate, destination: Destination) -> St
     if target.problem is not None:
         return step._replace(action="skip", problem=target.problem)
     if target.version == 0:
-        return _plan_deletion(step, current, destination)
+        return _plan_deletion(step, stored, destination)
     if not stored.is_kept and (target.version == stored.current or target.was_restored):
         return step
     if old is None:
@@ -221,9 +221,13 @@ def _plan_write(step: Step, target: Target, stored: Candidate, old: VersionConte
     return step if current is not None and not fields else step._replace(action="undelete" if is_same_version else "rollback")
 
 
-def _plan_deletion(step: Step, current: VersionContent | None, destination: Destination) -> Step:
-    if current is not None and current.pending is not None:
+def _plan_deletion(step: Step, stored: Candidate, destination: Destination) -> Step:
+    if stored.current_content is not None and stored.current_content.pending is not None:
         return step._replace(action="skip", problem=PENDING_STAYS)
+    if step.current and stored.has_changed_target:
+        return step._replace(action="skip", problem="it was created later, but its target has its password: delete it yourself")
+    if step.current and stored.is_disabled:  # its callers would get the next mapping, or could make a new one
+        return step._replace(action="skip", problem="it was created later, but it is disabled: delete it yourself")
     if step.current and not destination.keeps_deleted:
         return step._replace(action="skip", problem="it was created later, and the history would not keep it: delete it yourself")
     return step._replace(action="delete") if step.current else step

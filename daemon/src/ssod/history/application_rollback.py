@@ -149,6 +149,11 @@ class ApplicationRollback(ServiceBase):
         definition, withheld = limit_rights(
             definition._replace(history=limits), _last_rights([each.application for each in own], stored, records)
         )
+        if stored is not None and (stored.created_at, stored.type) == (definition.created_at, definition.type):
+            staged = await self._executor(self._repository.list_staged_fields, name, time)
+            kept = [each for each in stored.fields if each.name in staged - {field.name for field in definition.fields}]
+            definition = definition._replace(fields=(*definition.fields, *kept))
+            withheld += [f"field {each.name} stays, because a target may have its password" for each in kept]
         return _Goal(time, definition, [grant for each in own for grant in each.grants], False, withheld=withheld)
 
     async def _goal_of_undelete(self, name: str, stored: Application | None, records: Sequence[ChangeRecord]) -> _Goal | None:

@@ -15,7 +15,7 @@ from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.history import Author, ChangeRecord, EntryKind
 from ssod.core.mappings import requires_unique_external_ids
 from ssod.core.namesakes import END_OF_TIME, Periods
-from ssod.core.pending import TARGET_CHANGE
+from ssod.core.pending import PENDING_SUFFIX, TARGET_CHANGE
 from ssod.core.restore import (
     Candidate,
     ChangesSince,
@@ -131,6 +131,12 @@ class RestoreRepository(Repository):
         """Up to `limit` entries after the name `after` that were changed after this time."""
         with index_scan_transaction(self._database) as connection:
             return _read_changes_since(connection, application, kind, time, _H.name > after, limit)
+
+    def list_staged_fields(self, application: str, time: int) -> set[str]:
+        """The fields that have had a pending value after this time. A target may have that value."""
+        with self._database.read_only_connection() as connection:
+            staged = _changes_after(connection, application, "config", time) & _H.name.endswith(PENDING_SUFFIX)
+            return {field for row in connection.execute(select(t.history).where(staged)) for field in record_from_row(row).fields}
 
     def has_changes_after(self, application: str, time: int) -> bool:
         """Changes of grants do not count."""
