@@ -6,7 +6,24 @@ from ssod.core.secret_fields import is_secret_name
 
 
 @pytest.mark.parametrize(
-    "name", ["password", "dbpassword", "DB_PASS", "api_token", "clientSecret", "APIKey", "tls.key", "PIN", "pwd2"]
+    "name",
+    [
+        "password",
+        "dbpassword",
+        "DB_PASS",
+        "api_token",
+        "clientSecret",
+        "APIKey",
+        "tls.key",
+        "PIN",
+        "pwd2",
+        "keystore",
+        "privkey",
+        "PGPASS",
+        "dsn",
+        "connection_string",
+        "DATABASE_URL",
+    ],
 )
 def test_name_suggests_a_secret(name: str) -> None:
     assert is_secret_name(name)

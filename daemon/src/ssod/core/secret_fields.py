@@ -10,14 +10,16 @@ from collections.abc import Mapping
 
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
 # These also count inside a word, as in `dbpassword`.
-_SECRET_PART = re.compile(r"passw|passphrase|passcode|secret|token|credential|(api|access|private|ssh)key")
-_SECRET_WORDS = frozenset({"pass", "pw", "pwd", "pin", "psk", "key", "keys", "keytab"})
+_SECRET_PART = re.compile(r"passw|passphrase|passcode|secret|token|credential|(?<!by)pass$|pwd$|keys?$|key(tab|store)")
+_SECRET_WORDS = frozenset({"pw", "pin", "psk", "dsn"})
+# These usually have a password in them.
+_CONNECTION = re.compile(r"conn(ection)?str|(database|db)ur[il]")
 
 
 def is_secret_name(name: str) -> bool:
     """Whether the name of a field suggests a secret. A needless mask does less harm than a missing one, so `token_url` counts."""
     words = [each.lower() for each in _WORD.findall(name)]
-    return any(each in _SECRET_WORDS or _SECRET_PART.search(each) for each in words)
+    return any(each in _SECRET_WORDS or _SECRET_PART.search(each) for each in words) or bool(_CONNECTION.search("".join(words)))
 
 
 def is_masked_by_default(name: str, stored_masks: Mapping[str, bool]) -> bool:
