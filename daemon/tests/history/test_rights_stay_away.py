@@ -111,3 +111,14 @@ def test_name_of_a_deleted_application_needs_consent(on_servers: OnServers, is_i
         await m1.applications.put(ADMIN, spec._replace(contact="later"), None, accept_loss=False, dry_run=False)
 
     on_servers(scenario)
+
+
+def test_disabled_mapping_stays_through_new_credentials_and_a_rollback_to_before_it(on_servers: OnServers) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        time = now()
+        await m1.mappings.put(OWNER, "people", MappingSpec("user:ann", "A", disabled_by_administrator=True), None, dry_run=False)
+        await load(m1, {"user:ann": "A"}, "first")
+        assert [each.step.action for each in (await roll_back(m1, "people", time)).entries] == ["skip"]
+        assert (await m1.mappings.get(OWNER, "people", "user:ann")).disabled_by_administrator
+
+    on_servers(scenario)

@@ -24,6 +24,8 @@ WITHDRAWN = {
     "module application: fields.masked defaults to False: is gone": "a missing key unmasked a password",
     "POST /v1/import: body.applications[].fields[].masked defaults to False: is gone": "a missing key unmasked a password",
     "PUT /v1/applications/{}: body.fields[].masked defaults to False: is gone": "a missing key unmasked a password",
+    "POST /v1/applications/{}/mappings/load: body.mappings[].position defaults to 0: is gone": "a missing key gave another account",
+    "PUT /v1/applications/{}/mappings/{}: body.position defaults to 0: is gone": "a missing key gave another account",
     "ssod.toml: check_rights defaults to False: is gone": "one SQL INSERT made anybody an administrator",
 }
 

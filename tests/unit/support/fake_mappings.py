@@ -72,10 +72,10 @@ class FakeMappings:
         if body.get("if_version", existing["version"] if existing else 0) != (existing["version"] if existing else 0):
             raise Problem(409, "version-conflict")
         credentials = decode_values(body, "credentials")
-        old = existing or {"credentials": {}, "disabled_by_user": False, "disabled_by_administrator": True, "version": 0}
+        old = existing or {"credentials": {}, "disabled_by_user": False, "disabled_by_administrator": False, "version": 0}
         disabled = body["disabled_by_administrator"]
         if disabled is None:
-            disabled = old["disabled_by_administrator"] and not (credentials and not old["credentials"])
+            disabled = old["disabled_by_administrator"]
         new = {
             "external_id": body["external_id"],
             "position": body["position"],

@@ -187,7 +187,7 @@ class MappingBody(RequestBody):
     """Instead of `credentials`, the body can have `ciphertexts` from an export."""
 
     external_id: ExternalAccountId
-    position: MappingPosition = 0
+    position: MappingPosition | None = None
     disabled_by_administrator: bool | None = None
     credentials: CredentialValues | None = None
     ciphertexts: dict[str, str] | None = None
@@ -197,7 +197,7 @@ class MappingBody(RequestBody):
 class LoadedMapping(RequestBody):
     principal: Principal
     external_id: ExternalAccountId
-    position: MappingPosition = 0
+    position: MappingPosition | None = None
     credentials: CredentialValues | None = None
 
 

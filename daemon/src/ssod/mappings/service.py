@@ -7,6 +7,8 @@ from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from msgspec import UNSET
+
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
@@ -100,8 +102,7 @@ class MappingService(ServiceBase):
         dry_run: bool,
         ciphertexts: Ciphertexts | None = None,
     ) -> MappingWriteResult:
-        """Create or replace a mapping. If the stored mapping is the same, nothing changes. A mapping that gets its first
-        credentials is enabled.
+        """Create or replace a mapping. If the stored mapping is the same, nothing changes.
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
@@ -123,7 +124,7 @@ class MappingService(ServiceBase):
         before = stored.get(desired.principal)
         require_expected_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
         if desired.disabled_by_administrator is None:
-            desired = desired._replace(disabled_by_administrator=_mapping_disabled_by_default(before, desired))
+            desired = desired._replace(disabled_by_administrator=_mapping_disabled_by_default(application, before))
         return await self._validate_and_write(permit, application, before, desired, dry_run=dry_run)
 
     async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> Loaded:
@@ -148,7 +149,7 @@ class MappingService(ServiceBase):
         for number, each in enumerate(desired):
             await yield_periodically(number)
             before = stored.get(each.principal)
-            each = each._replace(disabled_by_administrator=_mapping_disabled_by_default(before, each))  # noqa: PLW2901
+            each = each._replace(disabled_by_administrator=_mapping_disabled_by_default(application, before))  # noqa: PLW2901
             outcomes.append((self._diff_against_stored(permit, application, before, each), each))
         changed = [(result, each) for result, each in outcomes if result.changed]
         if changed and not dry_run:
@@ -158,7 +159,13 @@ class MappingService(ServiceBase):
                 self._repository.reject_taken_accounts, application.name, [result.mapping for result, _unused in changed]
             )
         created = sum(1 for result, _unused in changed if not result.mapping.version)
-        return Loaded(created=created, changed=len(changed) - created, unchanged=len(desired) - len(changed))
+        removed = sorted({field for result, _unused in changed for field in result.changes.removed})
+        return Loaded(
+            created=created,
+            changed=len(changed) - created,
+            unchanged=len(desired) - len(changed),
+            removed_credentials=removed or UNSET,
+        )
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
@@ -364,10 +371,8 @@ def _require_individual_application(application: Application) -> None:
         )
 
 
-def _mapping_disabled_by_default(before: EncryptedMapping | None, desired: MappingSpec) -> bool | None:
-    """Whether to disable a mapping if the administrator has not chosen. A new mapping without credentials is disabled. A mapping
-    that gets its first credentials is enabled. All others stay as they are (None).
+def _mapping_disabled_by_default(application: Application, before: EncryptedMapping | None) -> bool | None:
+    """Whether to disable a mapping if the administrator has not chosen. A stored one stays as it is (None). A new one is disabled
+    only if its application has no fields, because it would give its account without any credentials.
     """
-    if before is None:
-        return not desired.credentials
-    return False if desired.credentials and not before.envelopes else None
+    return None if before is not None else not application.fields

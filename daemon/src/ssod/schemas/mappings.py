@@ -1,5 +1,7 @@
 """Answers about credential mappings, credentials, and tickets."""
 
+import msgspec
+
 from ssod.schemas.applications import Changes
 from ssod.schemas.base import ApiAnswer, Time
 
@@ -34,6 +36,7 @@ class Loaded(ApiAnswer, frozen=True, kw_only=True):
     created: int
     changed: int
     unchanged: int
+    removed_credentials: list[str] | msgspec.UnsetType = msgspec.UNSET
 
 
 class Credentials(ApiAnswer, frozen=True, kw_only=True):

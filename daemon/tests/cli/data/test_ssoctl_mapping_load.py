@@ -17,7 +17,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from hypothesis import given
 from hypothesis import strategies as st
 from ssoctl_harness import Ssoctl, run_in_terminal
-from ssoctl_samples import MAPPING
+from ssoctl_samples import APPLICATION
 
 from ssod.cli.data import mapping_load
 from ssod.cli.formats.csv_reader import InputLineError
@@ -402,10 +402,8 @@ def test_a_dry_run_loads_nothing_and_leaves_no_progress(fake: FakeSsod, ssoctl: 
 
 def test_table_without_a_column_shows_what_it_would_remove(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The table contains only new passwords. Loading it replaces all credentials of a mapping, so the PIN would be removed."""
-    change = {"added": [], "changed": ["password"], "removed": ["pin"], "mapping": []}
-    written = MAPPING | {"principal": "user:u000000", "changes": change}
-    fake.answers[f"PUT {LOAD.removeprefix('POST ').removesuffix('load')}user%3Au000000?dry_run=true"] = written
-    fake.answers |= {f"{LOAD}?dry_run=true": {"created": 0, "changed": 1, "unchanged": 0}}
+    fake.answers["GET /v1/applications/app"] = APPLICATION | {"fields": [{"name": "password"}, {"name": "pin"}]}
+    fake.answers[f"{LOAD}?dry_run=true"] = {"created": 0, "changed": 1, "unchanged": 0, "removed_credentials": ["pin"]}
     file = write_csv(tmp_path / "m.csv", 1)
     assert "this would remove pin from mappings of app" in ssoctl("mapping", "load", "app", file, "--dry-run").err
     exit_code, screen = run_in_terminal(ssoctl, ["mapping", "load", "app", file], [("[y/N]", "\n")])

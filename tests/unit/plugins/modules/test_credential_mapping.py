@@ -106,11 +106,9 @@ def test_administrator_cannot_enable_a_mapping_that_its_user_disabled(rig: Rig, 
 
 
 @pytest.mark.usefixtures("gateway")
-def test_new_mapping_without_credentials_is_disabled(rig: Rig) -> None:
-    """It is enabled when it gets credentials."""
-    options = {**ALICE, "external_id": "A4711"}
-    assert rig.run("credential_mapping", **options)["mapping"]["enabled"] is False
-    assert rig.run("credential_mapping", **ACCOUNT)["mapping"]["enabled"] is True
+def test_first_credentials_do_not_enable_a_disabled_mapping(rig: Rig) -> None:
+    assert rig.run("credential_mapping", **ALICE, external_id="A4711", disabled_by_administrator=True)["mapping"]["enabled"] is False
+    assert rig.run("credential_mapping", **ACCOUNT)["mapping"]["enabled"] is False
 
 
 @pytest.mark.usefixtures("gateway")

@@ -10,7 +10,6 @@ import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
-from itertools import islice
 from pathlib import Path
 from typing import Annotated, BinaryIO
 
@@ -32,14 +31,12 @@ from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
 from ssod.core.mappings import has_copy_paste_error
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.applications import Application
-from ssod.schemas.mappings import Loaded, MappingWritten
+from ssod.schemas.mappings import Loaded
 
 # A request is full when it has this many mappings, or when their credentials have more than this many characters. ssod accepts much
 # larger requests (16 MiB).
 MAX_MAPPINGS_PER_BATCH = 1000
 BATCH_CHARACTERS = 2 << 20
-# How many mappings are tried first, to see whether the file would remove credentials.
-MAX_PREVIEWED_MAPPINGS = 20
 CHECKPOINT_FORMAT = "holdfast progress 1"
 FORMAT_BY_SUFFIX = {
     ".yml": MappingFileFormat.YAML,
@@ -98,7 +95,7 @@ def load(  # noqa: PLR0913  the parameters are the flags
         if stream.seekable() and (dry_run or (not yes and is_output_on_terminal())):
             start = stream.tell()
             with suppress(InputLineError), closing(read_mappings(stream, file_format, fields, encoding)) as source:
-                _confirm_credential_removals(client, application, islice(source, MAX_PREVIEWED_MAPPINGS), dry_run=dry_run)
+                _confirm_credential_removals(client, application, source, set(fields()), dry_run=dry_run)
             stream.seek(start)
         loader = _MappingLoader(get_session(context), application, file, dry_run=dry_run)
         quiet = as_json or not sys.stderr.isatty()  # show progress only on a terminal
@@ -125,14 +122,16 @@ def load(  # noqa: PLR0913  the parameters are the flags
     )
 
 
-def _confirm_credential_removals(client: SsodClient, application: str, first: Iterable[MappingEntry], *, dry_run: bool) -> None:
+def _confirm_credential_removals(
+    client: SsodClient, application: str, entries: Iterable[MappingEntry], fields: set[str], *, dry_run: bool
+) -> None:
     """Ask before credentials are removed. Each row replaces all credentials of a mapping, even if it has only a new password."""
     removed: set[str] = set()
-    for entry in first:
-        body = {name: value for name, value in entry.mapping.items() if name != "principal"}
-        path = api_path("applications", application, "mappings", entry.mapping["principal"])
+    partial = (each for each in entries if fields.difference(each.mapping.get("credentials", fields)))
+    for batch in _batch_mappings(partial):
+        path, body = api_path("applications", application, "mappings", "load"), {"mappings": [each.mapping for each in batch]}
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
-            removed.update(client.preview_change("PUT", path, body, MappingWritten).document.changes.removed)
+            removed.update(client.preview_change("POST", path, body, Loaded).document.removed_credentials or ())
     loss = f"remove {', '.join(sorted(removed))} from mappings of {application}, because the file gives them only other credentials"
     if removed and dry_run:
         warn(f"this would {loss}")

@@ -93,7 +93,7 @@ def put(  # noqa: PLR0913  the parameters are the flags
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Create or change a mapping. When it gets its first credentials, it is enabled."""
+    """Create or change a mapping."""
     client = get_session(context).client
     if ask and credentials is not None:
         raise UsageError("--ask and --credentials cannot be used together", next_step="give one of them")
