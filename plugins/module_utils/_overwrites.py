@@ -8,9 +8,11 @@
 
 from __future__ import annotations
 
+import os
+import pwd
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
 
 DATA_LOSS_OPTION: Fields = {"type": "str", "choices": ["refuse", "accept"], "default": "refuse"}
@@ -18,8 +20,8 @@ DATA_LOSS_OPTION: Fields = {"type": "str", "choices": ["refuse", "accept"], "def
 TARGET_CHANGE = "the target"
 
 
-def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated: t.Collection[str]) -> list[str]:
-    """A sentence for each field whose last change the write would undo. `versions` are newest first."""
+def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated: t.Collection[str], own_user: str = "") -> list[str]:
+    """A sentence for each field whose last change the write would undo. `versions` are newest first. `own_user` is that of a mapping."""
     replaced, sentences = {*changes["changed"], *changes["removed"]}, []
     for field in sorted({*replaced, *generated}):
         index = next((index for index, each in enumerate(versions) if each["written"] and field in each["written"]["fields"]), None)
@@ -33,16 +35,34 @@ def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated
             sentences.append(f"{field} would lose the value that a change of password has set in its target too")
         elif written["action"] == "rollback":
             sentences.append(f"{field} would lose the value that {written['caller']} brought back at {written['time']}")
+        elif written["caller"].lower() == own_user.lower():
+            sentences.append(f"{field} would lose the value that its own user set at {written['time']}")
     return sentences
 
 
-def require_no_loss(api: SsodClient, address: t.Sequence[str], changes: Fields, generated: t.Collection[str], next_step: str) -> None:
-    """`address` is the path of an entry that exists. `changes` are those of a dry run, and `generated` the fields that would get a random value."""
+def require_no_deleted_password(api: SsodClient, address: t.Sequence[str], fields: t.Collection[str]) -> None:
+    """Refuse to create a configuration again if a change of password had set one of these fields before its deletion."""
+    versions = [each for each in (api.find(*address, "history") or {}).get("versions", ()) if each["written"]]
+    last_writes = (next((each for each in versions if field in each["written"]["fields"]), None) for field in fields)
+    if any(each and each["state"] == "kept" and TARGET_CHANGE in each["written"]["fields"] for each in last_writes):
+        raise SsodError(
+            "data-loss",
+            f"{address[1]}/{address[-1]} is deleted, but its target may still have its changed password, so it was not created",
+            "bring it back with `ssoctl config undelete`. If you mean it, say data_loss: accept",
+        )
+
+
+def require_no_loss(module: SsoModule, address: t.Sequence[str], changes: Fields, body: t.Mapping[str, t.Any], next_step: str) -> None:
+    """`address` is the path of an entry that exists. `changes` are those of a dry run of `body`."""
+    generated = set(body.get("generate", ())).intersection(changes["added"])
     if not (changes["changed"] or changes["removed"] or generated):
         return
-    fields = api.get(*address[:2])["fields"] if changes["removed"] else ()
-    losses = [f"the masked field {each['name']} would be removed" for each in fields if each["masked"] and each["name"] in changes["removed"]]
-    losses += describe_overwrites(api.get(*address, "history")["versions"], changes, generated)
+    api, values = module.api, body.get("properties") or body.get("credentials") or {}
+    gone = {**{name: "become empty" for name in changes["changed"] if values.get(name) == ""}, **dict.fromkeys(changes["removed"], "be removed")}
+    fields = api.get(*address[:2])["fields"] if gone else ()
+    losses = [f"the masked field {each['name']} would {gone[each['name']]}" for each in fields if each["masked"] and each["name"] in gone]
+    is_own = address[-1] == f"user:{module.params['caller'] or pwd.getpwuid(os.geteuid()).pw_name}"
+    losses += describe_overwrites(api.get(*address, "history")["versions"], changes, generated, "" if is_own else address[-1])
     if losses:
         raise SsodError(
             "data-loss", f"{address[1]}/{address[-1]} would lose values, so nothing was changed", f"{next_step}. If you mean it, say data_loss: accept", losses

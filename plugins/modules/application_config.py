@@ -87,8 +87,8 @@ options:
     default: present
   data_loss:
     description:
-      - What to do if the task would remove a masked field, overwrite a changed password or a rollback, generate a field that was removed,
-        or delete a configuration that a systemd unit loads.
+      - What to do if the task would remove or empty a masked field, overwrite a changed password or a rollback, generate a field that was
+        removed, or delete a pending value or a configuration that a systemd unit loads.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]
@@ -179,7 +179,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_loss
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_deleted_password, require_no_loss
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
 
@@ -262,6 +262,12 @@ class ConfigChange:
             self.before = {**self.before, "state": "present"}
         plan = plan_config_deletion(self.before)
         if plan.changed and self._refuses_loss:
+            if self._name.endswith(".next"):
+                raise SsodError(
+                    "data-loss",
+                    f"{self._application}/{self._name} is a pending value, which its target may have, so it was not deleted",
+                    "use `ssoctl config discard`. If you mean it, say data_loss: accept",
+                )
             self._require_no_units()
         self._module.apply_plan(plan, lambda: self._module.api.delete(*self._address))
         return plan, {**NO_CONFIG_CHANGES, "removed": self.before.get("fields", [])}
@@ -313,10 +319,11 @@ class ConfigChange:
             return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
         if self._refuses_loss and self.before["state"] == "present":
             preview = self._module.api.put(*self._address, body=body, dry_run=True)
-            generated = set(body.get("generate", ())).intersection(preview["changes"]["added"])
-            require_no_loss(self._module.api, self._address, preview["changes"], generated, HOW_TO_KEEP_VALUES)
+            require_no_loss(self._module, self._address, preview["changes"], body, HOW_TO_KEEP_VALUES)
             if dry_run:
                 return preview
+        elif self._refuses_loss and self._application_exists:
+            require_no_deleted_password(self._module.api, self._address, config_field_names(body))
         return self._module.api.put(*self._address, body=body, dry_run=dry_run)
 
 

@@ -55,7 +55,6 @@ options:
       - Put numbers in quotes, because YAML reads C(0123) as 83. Read a file with C(rstrip=false), or the lookup removes its last line end.
         Encode a binary file with base64.
       - Give all credentials. A credential that you leave out is removed.
-      - The first credentials of a mapping also enable the mapping.
     type: dict
   ciphertexts:
     description:
@@ -65,7 +64,7 @@ options:
     description:
       - Whether an administrator has disabled the mapping. Then nobody gets the credentials. Users can disable their own mappings too, and
         this option does not change that.
-      - By default, a new mapping is disabled if it has no credentials.
+      - By default, a stored mapping stays as it is, and a new one is disabled only if its application has no fields.
     type: bool
   state:
     description:
@@ -75,7 +74,7 @@ options:
     default: present
   data_loss:
     description:
-      - What to do if the task would remove a masked credential, or overwrite a rollback.
+      - What to do if the task would remove or empty a masked credential, or overwrite a rollback or a change by the mapping's own user.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]
@@ -217,7 +216,7 @@ def mapping_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t
     return {
         "external_id": external_id,
         "position": position,
-        # With None, the daemon decides: an existing mapping keeps its value, and for a new one it depends on the credentials.
+        # With None, the daemon decides: an existing mapping keeps its value, and a new one gets the default.
         "disabled_by_administrator": params["disabled_by_administrator"],
         # Send the version, so that a change by somebody else in the meantime is not overwritten.
         "if_version": before.get("version", 0),
@@ -228,8 +227,7 @@ def mapping_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t
 def predict_new_mapping_response(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> Fields:
     """What the daemon would answer for a new mapping. In check mode, it cannot answer while the application does not exist."""
     fields = sorted(body.get("credentials") or body.get("ciphertexts") or ())
-    disabled = body["disabled_by_administrator"]
-    disabled = not fields if disabled is None else disabled
+    disabled = bool(body["disabled_by_administrator"])
     return {
         "principal": before["principal"],
         "external_id": body["external_id"],
@@ -263,7 +261,7 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
     address = ("applications", application, "mappings", principal)
     if module.params["data_loss"] == "refuse" and before["state"] == "present":
         preview = module.api.put(*address, body=body, dry_run=True)
-        require_no_loss(module.api, address, preview["changes"], (), "give all credentials with their present values, or leave the option out")
+        require_no_loss(module, address, preview["changes"], body, "give all credentials with their present values, or leave the option out")
         if module.check_mode:
             return preview
     return module.api.put(*address, body=body, dry_run=module.check_mode)

@@ -197,11 +197,19 @@ def test_ask_changes_only_a_single_line(config_ssod: FakeSsod, ssoctl: Ssoctl, p
     assert config_ssod.requests[-1].body["properties"]["password"] == stored
 
 
-@pytest.mark.parametrize("value", [*SEVERAL_LINES, "a\n", "\ufeffa", ""])
+@pytest.mark.parametrize("value", [*SEVERAL_LINES, "a\n", "\ufeffa"])
 def test_file_is_stored_byte_for_byte(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, value: str) -> None:
     (tmp_path / "a=b").write_bytes(value.encode())
     assert ssoctl(*PUT, "--file", f"password={tmp_path}/a=b", "--file", "key=-", stdin=value.encode()).code == 0
     assert config_ssod.requests[-1].body == {"properties": {"password": value, "key": value}, "merge": True}
+
+
+def test_empty_file_or_pipe_replaces_no_password(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+    (tmp_path / "empty").touch()
+    for source in ("-", tmp_path / "empty"):
+        result = ssoctl(*PUT, "--file", f"password={source}", stdin=b"")
+        assert (result.code, " is empty" in result.err) == (2, True)
+    assert not [each for each in config_ssod.request_lines() if each.startswith("PUT")]
 
 
 @pytest.mark.parametrize(("value", "warned"), [(b"a\n", True), (b"a\n\n", True), (b"a\nb\n", False)])

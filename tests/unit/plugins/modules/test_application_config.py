@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import describe_overwrites
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
@@ -262,6 +263,7 @@ NEW_PASSWORD = {"properties": {"password": "other"}, "merge": True}
     ("changes", "options", "loss"),
     [
         ([], {"properties": {"host": "h"}}, "the masked field password would be removed"),
+        ([], {"properties": {"password": ""}, "merge": True}, "the masked field password would become empty"),
         ([{"fields": ["host"]}, ACTIVATION], NEW_PASSWORD, "password would lose the value that a change of password has set in its target too"),
         ([{"fields": ["host"]}, {"fields": ["password"], "action": "rollback"}], NEW_PASSWORD, "password would lose the value that user:anna brought back"),
         ([{"fields": ["port"], "removed": ["port"]}, {"fields": ["port"]}], {"generate": ["port"]}, "the one in version 1 may still be in use"),
@@ -284,6 +286,29 @@ def test_task_goes_on_if_no_value_in_use_is_lost(rig: Rig, ssod: FakeSsod) -> No
     assert rig.run("application_config", **GATEWAY, **NEW_PASSWORD).changed
     set_history(ssod, {"fields": ["port"], "removed": ["port"]}, {"fields": ["port"]}, older_state="destroyed")
     assert rig.run("application_config", **GATEWAY, generate=["port"]).changed
+
+
+@pytest.mark.usefixtures("gateway")
+def test_deleted_configuration_with_a_changed_password_is_not_created_again(rig: Rig, ssod: FakeSsod) -> None:
+    assert rig.run("application_config", **GATEWAY, state="absent").changed
+    set_history(ssod, {"fields": ["host"]}, ACTIVATION)
+    assert "ssoctl config undelete" in rig.run("application_config", **GATEWAY, properties=PROPERTIES, update="on_create")["msg"]
+    assert rig.run("application_config", **GATEWAY, properties=PROPERTIES, data_loss="accept").changed
+
+
+@pytest.mark.usefixtures("gateway")
+def test_pending_value_is_deleted_only_with_consent(rig: Rig) -> None:
+    pending = {**GATEWAY, "name": "gateway.next"}
+    assert rig.run("application_config", **pending, properties=PROPERTIES).changed
+    assert "ssoctl config discard" in rig.run("application_config", **pending, state="absent")["msg"]
+    assert rig.run("application_config", **pending, state="absent", data_loss="accept").changed
+
+
+def test_change_by_the_own_user_of_a_mapping_counts_as_a_value_in_use() -> None:
+    versions = [{"written": {"fields": ["password"], "action": "change", "caller": "user:ann", "time": "noon"}}]
+    changes = {"changed": ["password"], "removed": []}
+    assert describe_overwrites(versions, changes, (), "user:ann") == ["password would lose the value that its own user set at noon"]
+    assert describe_overwrites(versions, changes, (), "user:bob") == []
 
 
 @pytest.mark.usefixtures("gateway")

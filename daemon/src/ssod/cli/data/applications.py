@@ -8,7 +8,7 @@ import msgspec
 import typer
 
 from ssod.cli.common.client import SsodClient, api_path, repeat_on_conflict
-from ssod.cli.common.errors import UsageError
+from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
 from ssod.cli.common.output import echo, print_indented_json, print_json_or_table
@@ -65,7 +65,24 @@ def put(  # noqa: PLR0913  the parameters are the flags
         body["if_version"] = if_version
     if accept_data_loss:
         body["data_loss"] = "accept"
-    _put_application(get_session(context).client, name, body, dry_run=dry_run, as_json=as_json)
+    client = get_session(context).client
+    _refuse_forgotten_lists(client, name, body)
+    _put_application(client, name, body, dry_run=dry_run, as_json=as_json)
+
+
+def _refuse_forgotten_lists(client: SsodClient, name: str, body: dict[str, object]) -> None:
+    """A missing list would remove all its members, and no rollback gives them back."""
+    if not (missing := [key for key in ("users", "administrators") if key not in body]):
+        return
+    try:
+        stored = client.get(api_path("applications", name), Application).document
+    except ProblemError:  # it is new, or its row is rejected. The write reports any other cause
+        return
+    if lost := [key for key in missing if getattr(stored, key)]:
+        raise UsageError(
+            f"the JSON has no {' and no '.join(lost)}, so {name} would lose them all; nothing was changed",
+            next_step=f"begin with `ssoctl application show {name} --json`. To remove all, write an empty list",
+        )
 
 
 def _application_put_body(document: dict[str, object], name: str) -> dict[str, object]:

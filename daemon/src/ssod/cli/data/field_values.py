@@ -16,18 +16,22 @@ _SINGLE_LINE_PATTERN = re.compile(r"([^\r\n]*)(\r\n|\r|\n)?")
 
 def read_piped_value(field: str) -> str:
     """Read standard input. A single line loses its line end and its byte-order mark. Several lines stay byte for byte."""
-    content = read_file_or_stdin(STDIN_PATH, f"the value of {field} in")
-    if not content:
-        raise _unusable_value_error(
-            field, "standard input is empty", "check the command before the pipe. For an empty value, pipe `echo`"
-        )
+    content = _read_content(field, STDIN_PATH)
     line = _decode_if_single_line(content)
     return _validate_field_value(field, _decode_field_value(field, content) if line is None else line)
 
 
 def read_file_value(field: str, path: Path) -> str:
     """Read a file, or standard input for `-`, byte for byte."""
-    return _validate_field_value(field, _decode_field_value(field, read_file_or_stdin(path, f"the value of {field} in")))
+    return _validate_field_value(field, _decode_field_value(field, _read_content(field, path)))
+
+
+def _read_content(field: str, path: Path) -> bytes:
+    """A command that fails leaves an empty pipe or file."""
+    if content := read_file_or_stdin(path, f"the value of {field} in"):
+        return content
+    source = "standard input" if path == STDIN_PATH else path
+    raise _unusable_value_error(field, f"{source} is empty", "check the command before the pipe. For an empty value, pipe `echo`")
 
 
 def _decode_if_single_line(content: bytes) -> str | None:
