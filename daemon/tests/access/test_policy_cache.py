@@ -48,12 +48,7 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
         await policy.reload()
         use, before = (
             ApplicationService(
-                replace(
-                    m1.context,
-                    authorizer=Authorizer(policy, m1.audit, m1.node.require_not_removed),
-                    policy=policy,
-                    executor=executor,
-                ),
+                replace(m1.context, authorizer=Authorizer(policy, m1.audit), policy=policy, executor=executor),
                 m1.application_repository,
             ),
             reads.read_ones,

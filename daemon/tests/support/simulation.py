@@ -335,7 +335,7 @@ class Host(Services):
         self.policy = PolicyCache(
             self.access_repository, self.executor, RoleGrants(frozenset({"group:admins"})), self.revocation_list
         )
-        self.authorizer = Authorizer(self.policy, self.audit, self.node.require_not_removed)
+        self.authorizer = Authorizer(self.policy, self.audit)
         self.on_record_certificate: Callable[[], None] = lambda: None
         peers = PeerLink(world.network, name)
         self.ha = HaServices(

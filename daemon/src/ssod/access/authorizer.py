@@ -4,7 +4,7 @@ This also works while the database cannot be reached, because the server has a c
 """
 
 import itertools
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final, Literal
 
@@ -45,9 +45,8 @@ class Permit:
 
 
 class Authorizer:
-    def __init__(self, policy: PolicyCache, audit: AuditRecorder, require_not_removed: Callable[[], None]) -> None:
+    def __init__(self, policy: PolicyCache, audit: AuditRecorder) -> None:
         self._policy = policy
-        self._require_not_removed = require_not_removed
         self._audit = audit
         # For each caller's name, one application in which that caller has a role.
         self._last_application: dict[str, str] = {}
@@ -136,8 +135,6 @@ class Authorizer:
             raise ApplicationDisabled(f"application {application.name} is disabled", next_step="enable the application")
 
     def require_sso_enabled(self) -> None:
-        """Every read of a value passes this. Raises SsoDisabled, or NoKeyring on a removed server."""
-        self._require_not_removed()
         if self._policy.disabled_at is not None:
             raise SsoDisabled(
                 f"SSO has been disabled everywhere since {format_timestamp(self._policy.disabled_at)}",

@@ -171,6 +171,7 @@ class ConfigReader(ServiceBase):
         return rights.lost_rows.is_likely or bool(rights.decisions.find_loss(application.name))
 
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
+        self._node.require_not_removed()  # it must not even say that a value is unchanged
         plaintexts: Plaintexts = {}
         row = RowId("config", (application.name, name))
 

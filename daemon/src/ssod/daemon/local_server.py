@@ -72,7 +72,7 @@ class LocalServer:
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
             database=database,
-            authorizer=Authorizer(policy, audit, node.require_not_removed),
+            authorizer=Authorizer(policy, audit),
             policy=policy,
             revocation_list=revocation_list,
             ssod_certificates=ssod_certificates,

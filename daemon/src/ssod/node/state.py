@@ -138,7 +138,9 @@ class Node:
     def keyring_for_encryption(self) -> Keyring:
         """Return the keyring if this server may encrypt now. Otherwise, raise an error that says why not."""
         self.step_down_if_unmandated()
-        keyring = self.keyring_for_decryption()
+        keyring = self.keyring_holder.keyring
+        if keyring is None or self.certificate.removal_message is not None:
+            raise self.health.removal_error() or self.health.no_keyring_error()
         is_usable = keyring.backed_up and not keyring.decrypt_only and self.view.lost_changes.encrypt_refusal(keyring) is None
         if is_usable and self.keyring_holder.expiry is None and is_attached_to_master(self.state, self.clock.monotonic()):
             return keyring
@@ -147,7 +149,9 @@ class Node:
         return keyring
 
     def keyring_for_decryption(self) -> Keyring:
-        self.require_not_removed()
+        """Every value passes this. The master lets no removed server attach, so the usual request needs no further check."""
+        if self.state.attachment is not Attachment.ATTACHED or self.certificate.removal_message or self.state.database_error:
+            self.require_not_removed()
         keyring = self.keyring_holder.keyring
         if keyring is None:
             raise self.health.no_keyring_error()
