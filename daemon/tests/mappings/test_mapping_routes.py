@@ -113,16 +113,22 @@ def test_dry_run_shows_the_result_but_changes_nothing(app: Application) -> None:
     assert (status, would_be["version"], would_be["updated_at"], would_be["enabled"]) == (200, 0, None, True)
     assert app.call("GET", "/mappings/user:alice") == (404, "mapping-not-found")
     load = {"mappings": [body | {"principal": "user:alice"}]}
-    assert app.call("POST", "/mappings/load?dry_run=true", load) == (200, {"created": 1, "changed": 0, "unchanged": 0})
+    assert app.call("POST", "/mappings/load?dry_run=true", load) == (
+        200,
+        {"created": 1, "changed": 0, "unchanged": 0, "removed_credentials": []},
+    )
     assert app.call("GET", "/mappings")[1] == {"mappings": [], "next": None}
 
 
-def test_a_mapping_without_credentials_is_disabled_until_it_gets_some(app: Application) -> None:
-    """An administrator can choose otherwise. New credentials do not enable a mapping that was disabled by hand."""
+def test_credentials_change_neither_the_switch_nor_the_position_of_a_mapping(app: Application) -> None:
     app.make()
-    assert app.map("certificate:alice", "A")["disabled_by_administrator"]
-    assert app.map("certificate:alice", "A", credentials={"pin": "1"})["enabled"]
+    assert app.map("certificate:alice", "A", position=5)["enabled"]
     assert not app.map("certificate:alice", "A", disabled_by_administrator=True)["enabled"]
+    load = {"mappings": [{"principal": "certificate:alice", "external_id": "A", "credentials": {"pin": "1"}}]}
+    assert app.call("POST", "/mappings/load", load)[1]["changed"] == 1
+    assert app.map("certificate:alice", "A")["position"] == 5
+    load["mappings"][0]["credentials"] = {}
+    assert app.call("POST", "/mappings/load?dry_run=true", load)[1]["removed_credentials"] == ["pin"]
     assert not app.map("certificate:alice", "A", credentials={"pin": "2"})["enabled"]
     assert app.map("certificate:bob", "B", disabled_by_administrator=False)["enabled"]
     assert not app.map("user:carol", "C", disabled_by_administrator=True, credentials={"pin": "1"})["enabled"]
@@ -132,7 +138,10 @@ def test_mappings_are_listed_in_pages(app: Application) -> None:
     """`next` is the value for `after` in the next request. It is null at the end."""
     app.make()
     load = {"mappings": [{"principal": f"user:u{n}", "external_id": f"A{n}"} for n in range(5)]}
-    assert app.call("POST", "/mappings/load", load) == (200, {"created": 5, "changed": 0, "unchanged": 0})
+    assert app.call("POST", "/mappings/load", load) == (
+        200,
+        {"created": 5, "changed": 0, "unchanged": 0, "removed_credentials": []},
+    )
     seen, after = [], ""
     for _ in range(4):
         answer = app.call("GET", f"/mappings?limit=2&after={after}")[1]
@@ -165,11 +174,20 @@ def test_load_with_an_invalid_mapping_changes_nothing(app: Application) -> None:
         assert answer["conditions"][0].split(": ")[0] in (bad["principal"], good["principal"])
         assert SECRET not in json.dumps(answer)
     assert app.call("GET", "/mappings")[1]["mappings"] == []
-    assert app.call("POST", "/mappings/load", {"mappings": [good]}) == (200, {"created": 1, "changed": 0, "unchanged": 0})
+    assert app.call("POST", "/mappings/load", {"mappings": [good]}) == (
+        200,
+        {"created": 1, "changed": 0, "unchanged": 0, "removed_credentials": []},
+    )
     again = {"mappings": [good, {"principal": "user:b", "external_id": "B"}]}
-    assert app.call("POST", "/mappings/load", again) == (200, {"created": 1, "changed": 0, "unchanged": 1})
+    assert app.call("POST", "/mappings/load", again) == (
+        200,
+        {"created": 1, "changed": 0, "unchanged": 1, "removed_credentials": []},
+    )
     other = {"mappings": [good | {"credentials": {"password": "new"}}, {"principal": "user:b", "external_id": "B"}]}
-    assert app.call("POST", "/mappings/load", other) == (200, {"created": 0, "changed": 1, "unchanged": 1})
+    assert app.call("POST", "/mappings/load", other) == (
+        200,
+        {"created": 0, "changed": 1, "unchanged": 1, "removed_credentials": []},
+    )
 
 
 def test_account_cannot_be_mapped_to_two_principals(app: Application) -> None:

@@ -131,6 +131,7 @@ def test_waiting_client_is_refused_when_the_application_is_disabled(ready: Fleet
             m1.ok("PUT", "/v1/applications/app", APP | {"enabled": False})
     finally:
         m1.ok("PUT", "/v1/applications/app", APP)
+        wait_for(lambda: s1.call("GET", CONFIG)[0] == 200, "s1 serves the application again")
     assert (watcher.status, watcher.document["type"]) == (403, "urn:holdfast:problem:application-disabled")
 
 
@@ -146,7 +147,7 @@ def test_newly_masked_field_is_hidden_within_a_second(ready: Fleet) -> None:
         assert s1.ok("GET", CONFIG)["properties"] == {}
         assert etag(s1) != before
     finally:
-        m1.ok("PUT", "/v1/applications/app", APP)
+        m1.ok("PUT", "/v1/applications/app", APP | {"fields": [{"name": "host", "masked": False}, FIELDS[1]]})
     wait_for(lambda: host(s1) == "h", "s1 shows it again", target=NOTIFIED_WITHIN)
 
 

@@ -299,7 +299,7 @@ def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnviro
     for application in released.server.ok("GET", "/v1/applications")["applications"]:
         released.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
     released.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
-    ssoctl(released.server, "import", released.files / "store")
+    ssoctl(released.server, "import", "--with-rights", released.files / "store")
     test_every_configuration_and_credential_is_what_was_stored(released)
 
 

@@ -7,8 +7,6 @@ from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from msgspec import UNSET
-
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
@@ -164,7 +162,7 @@ class MappingService(ServiceBase):
             created=created,
             changed=len(changed) - created,
             unchanged=len(desired) - len(changed),
-            removed_credentials=removed or UNSET,
+            removed_credentials=removed,
         )
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:

@@ -1,7 +1,5 @@
 """Answers about credential mappings, credentials, and tickets."""
 
-import msgspec
-
 from ssod.schemas.applications import Changes
 from ssod.schemas.base import ApiAnswer, Time
 
@@ -36,7 +34,7 @@ class Loaded(ApiAnswer, frozen=True, kw_only=True):
     created: int
     changed: int
     unchanged: int
-    removed_credentials: list[str] | msgspec.UnsetType = msgspec.UNSET
+    removed_credentials: list[str] = []
 
 
 class Credentials(ApiAnswer, frozen=True, kw_only=True):

@@ -390,13 +390,14 @@ def test_load_names_the_line_of_a_malformed_mapping(fake: FakeSsod, ssoctl: Ssoc
 
 def test_a_dry_run_loads_nothing_and_leaves_no_progress(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """This also holds if it finds a faulty line after the first batch."""
+    fake.answers["GET /v1/applications/app"] = APPLICATION | {"fields": [{"name": "password"}]}
     fake.answers[f"{LOAD}?dry_run=true"] = {"created": 1000, "changed": 0, "unchanged": 0}
     file = write_csv(tmp_path / "m.csv", 1000)
     assert "1000 would be created" in ssoctl("mapping", "load", "app", file, "--dry-run").out
     file.write_text(file.read_text() + "user:last\n")
     assert ssoctl("mapping", "load", "app", file, "--dry-run").code == 2
     assert fake.request_lines().count(f"{LOAD}?dry_run=true") == 2
-    assert all(each.endswith("?dry_run=true") for each in fake.request_lines())
+    assert all(each.endswith("?dry_run=true") for each in fake.request_lines() if not each.startswith("GET"))
     assert sorted(os.listdir(tmp_path)) == ["m.csv", "s"]  # s is the socket of the fake ssod
 
 
@@ -458,7 +459,7 @@ def test_load_warns_if_others_can_read_the_file(store: Store, ssoctl: Ssoctl, tm
 
 def test_load_prints_only_the_counts_as_json(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
     result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 3), "--json")
-    assert json.loads(result.out) == {"created": 3, "changed": 0, "unchanged": 0}
+    assert json.loads(result.out) == {"created": 3, "changed": 0, "unchanged": 0, "removed_credentials": []}
 
 
 def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:

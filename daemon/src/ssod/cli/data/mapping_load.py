@@ -131,7 +131,7 @@ def _confirm_credential_removals(
     for batch in _batch_mappings(partial):
         path, body = api_path("applications", application, "mappings", "load"), {"mappings": [each.mapping for each in batch]}
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
-            removed.update(client.preview_change("POST", path, body, Loaded).document.removed_credentials or ())
+            removed.update(client.preview_change("POST", path, body, Loaded).document.removed_credentials)
     loss = f"remove {', '.join(sorted(removed))} from mappings of {application}, because the file gives them only other credentials"
     if removed and dry_run:
         warn(f"this would {loss}")
@@ -266,6 +266,7 @@ class _MappingLoader:
             created=self.total.created + loaded.created,
             changed=self.total.changed + loaded.changed,
             unchanged=self.total.unchanged + loaded.unchanged,
+            removed_credentials=sorted({*self.total.removed_credentials, *loaded.removed_credentials}),
         )
         self._loaded += len(batch)
         self.principals.collect_unknown(entry.mapping["principal"] for entry in batch)
