@@ -11,5 +11,7 @@ breaking_changes:
     ``scripts/demo``, ``scripts/test`` and ``scripts/docs`` need Python 3.15, and share the folder ``.venv``. Delete the folders ``.venv-*``.
     In a CI job, write ``all`` for ``everything``, ``oldest_python`` for ``pythons``, ``medium`` for ``masking``, ``molecule interrupted`` for
     ``interrupted``, and ``store`` for the scenario ``lifecycle``. ``scripts/lock`` replaces ``scripts/wheelhouse --lock``.
+  - >-
+    The ``ssoctl`` of a client no longer makes shares for an escrow, so that its installation stays below 60 MB. Make them on an SSO server.
 minor_changes:
   - ssod - runs on Python 3.11 to 3.15, with the latest release of each library. An archive of packages has the wheels for all of these versions.

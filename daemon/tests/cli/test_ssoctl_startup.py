@@ -60,7 +60,8 @@ def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
 def test_client_lacks_only_the_packages_of_a_server() -> None:
     dependencies = tomllib.loads((DAEMON / "pyproject.toml").read_text())["project"]["dependencies"]
     lacking = {re.split(r"[<>=[]", each)[0] for each in dependencies} - set((DAEMON / "requirements-client.in").read_text().split())
-    assert {each.lower().removeprefix("python-").replace("-", "_") for each in lacking} == SERVER_PACKAGES
+    modules = {each.lower().removeprefix("python-").replace("-", "_").replace("pycryptodome", "Crypto") for each in lacking}
+    assert modules == SERVER_PACKAGES
 
 
 def test_client_has_the_versions_of_a_server() -> None:

@@ -68,7 +68,7 @@ COMMANDS_BY_HELP_PANEL = {
 }
 # A client gets none of these packages.
 SERVER_PACKAGES = frozenset(
-    {"alembic", "httpcore", "httptools", "pkcs11", "psycopg", "sqlalchemy", "tomli_w", "uvloop", "zstandard"}
+    {"alembic", "Crypto", "httpcore", "httptools", "pkcs11", "psycopg", "sqlalchemy", "tomli_w", "uvloop", "zstandard"}
 )
 COMMAND_LOCATIONS = {name: location for group in COMMANDS_BY_HELP_PANEL.values() for name, location in group.items()}
 
