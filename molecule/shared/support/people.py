@@ -65,7 +65,8 @@ class Person:
     def send_all_over_tls(self, host: str, requests: list[Request]) -> list[Response]:
         """Send requests as a program on another host. store/authority.py has made its certificate."""
         files = self._hosts.state / "authority" / self.name
-        context = ssl.create_default_context(cafile=files / "ca.pem")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # like Holdfast's own clients, it accepts a CA without a key usage
+        context.load_verify_locations(files / "ca.pem")
         context.load_cert_chain(files / "host.pem", files / "host.key")
         connection = http.client.HTTPSConnection(self._hosts.address(host), 7443, context=context, timeout=30)
         responses = []
