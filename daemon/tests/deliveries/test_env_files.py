@@ -54,6 +54,8 @@ def read_by_compose(file: Path) -> Mapping[str, str]:
         ("x@sso(app/db/password|shell)", "x", 5),
         ('"@sso(app/db/password|json)"', "", 100),
         ("@sso(app/db/password)", "", 5),
+        ("@sso(app/db/password|raw)", "", 5),
+        ('"@sso(app/db/password|raw)"', "", 50),
     ],
 )
 def test_reader_gets_each_value_that_is_accepted(tmp_path: Path, read: Reader, form: str, prefix: str, at_least: int) -> None:

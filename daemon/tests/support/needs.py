@@ -39,6 +39,7 @@ PACKAGES = {
     "promtool": "prometheus",
     "rclone": "rclone",
     "softhsm2-util": "softhsm2",
+    "systemd-analyze": "systemd",
     "zstd": "zstd",
 }
 

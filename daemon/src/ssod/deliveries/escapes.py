@@ -35,7 +35,8 @@ class DoesNotFit(Exception):
 
 class Place(NamedTuple):
     """Where a placeholder stands. `is_alone`: its line has nothing else, except `indent` and a line end. `field_number` counts the
-    colons before it. `block_header` is the `|` or `>` of YAML that ends the line above, with its modifiers.
+    colons before it. `block_header` is the `|` or `>` of YAML that ends the line above, with its modifiers. `block` names the
+    part of the file that has a syntax of its own, such as a here-document. `is_before_name`: a name or a placeholder follows.
     """
 
     is_alone: bool = False
@@ -50,6 +51,8 @@ class Place(NamedTuple):
     field_number: int = 0
     block_header: str = ""
     has_nginx_dollar: bool = False
+    block: str = ""
+    is_before_name: bool = False
 
 
 def _refuse(pattern: re.Pattern[str] | str, value: str, reason: str) -> None:

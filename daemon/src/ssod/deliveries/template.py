@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ssod.deliveries.errors import DeliveryError
 from ssod.deliveries.escapes import ESCAPE_NAMES, ESCAPES, DoesNotFit, Place
-from ssod.deliveries.formats import Format, find_misreading, guess_format
+from ssod.deliveries.formats import Format, find_blocks, find_misreading, guess_format
 
 _NAME = r"[A-Za-z0-9][A-Za-z0-9._-]*"
 _PLACEHOLDER = re.compile(rf"@sso\([ \t]*({_NAME})/({_NAME})/({_NAME})[ \t]*(?:\|[ \t]*(\w+)[ \t]*)?\)")
@@ -25,6 +25,7 @@ _YAML_SCALAR_END = re.compile(r"[ \t]*\r?$|[ \t]+#")
 # A quoted text, a comment, a bracket, or the @ of a placeholder. A bracket within a word, as in a[0], opens nothing.
 _YAML_TOKEN = re.compile(r"""(?<![^\s\[{,:])(?:"(?:\\.|[^"\\])*"?|'(?:''|[^'])*'?|[\[{])|(?<!\S)#.*|[\]}@]""")
 _ENV_LINE = re.compile(rf"[ \t]*(export[ \t]+)?[\w.-]+={_PLACEHOLDER.pattern}([ \t]+#[^@]*|\s*)")
+_NAME_START = re.compile(r"[\w{(\[$%]|@sso\(")
 _NGINX_DOLLAR = re.compile(r"^[^\S\n]*geo\s+\$sso_dollar\b", re.MULTILINE)
 
 Values = Mapping["ConfigName", Mapping[str, str]]
@@ -59,7 +60,7 @@ class Placeholder:
             raise DeliveryError(self.describe_missing_field(properties))
         try:
             written = ESCAPES[self.escape](value, self.place)
-            if misreading := find_misreading(file_format, self.escape, self.place, value):
+            if isinstance(written, str) and (misreading := find_misreading(file_format, self.escape, self.place, value, written)):
                 raise DoesNotFit(misreading)
         except DoesNotFit as reason:
             raise DeliveryError(f"the value of {self.config}/{self.field} does not fit into line {self.line}: {reason}") from None
@@ -143,14 +144,19 @@ def parse_template(text: str, dest: str = "") -> Template:
     """Raises DeliveryError."""
     parts: list[str | Placeholder] = []
     has_nginx_dollar, above = bool(_NGINX_DOLLAR.search(text)), ""
+    file_format, line_start = guess_format(dest), 0
+    blocks = find_blocks(file_format, text)
     last_content = ""  # The last line that is neither empty nor a comment. In YAML, it may have the key of this line's value.
     for number, (line, columns) in enumerate(zip(re.split(r"(?<=\n)", text), _find_in_yaml_brackets(text), strict=True), 1):
         header = _YAML_BLOCK_HEADER.search(above)
         place = Place(block_header=header[1] if header else "", has_nginx_dollar=has_nginx_dollar)
         place = place._replace(is_whole_env_value=bool(_ENV_LINE.fullmatch(line)))
-        parts += _parse_line(line, number, place, columns, last_content)
+        starts = (each.start() for each in _PLACEHOLDER.finditer(line))
+        block_names = {column: name for column in starts for span, name in blocks if line_start + column in span}
+        parts += _parse_line(line, number, place, columns, block_names, last_content)
+        line_start += len(line)
         above, last_content = line, _YAML_COMMENT.sub("", line).rstrip() or last_content
-    template = Template(tuple(part for part in parts if part), guess_format(dest))
+    template = Template(tuple(part for part in parts if part), file_format)
     if not template.placeholders:
         raise DeliveryError("the template has no placeholder. Next: write @sso(APPLICATION/CONFIGURATION/FIELD) for each value")
     if binary := next((each for each in template.placeholders if each.escape == "base64decode"), None):
@@ -161,7 +167,7 @@ def parse_template(text: str, dest: str = "") -> Template:
 
 
 def _parse_line(
-    line: str, number: int, place: Place, columns_in_brackets: set[int], last_content: str
+    line: str, number: int, place: Place, columns_in_brackets: set[int], block_names: Mapping[int, str], last_content: str
 ) -> Iterator[str | Placeholder]:
     position, scanner, stripped = 0, _LineScanner(), line.strip()
     while start := _PLACEHOLDER_START.search(line, position):
@@ -182,6 +188,8 @@ def _parse_line(
             is_whole_scalar=bool(is_whole_scalar),
             is_in_yaml_brackets=match.start() in columns_in_brackets,
             field_number=scanner.field_number,
+            block=block_names.get(match.start(), ""),
+            is_before_name=bool(_NAME_START.match(line, position)),
         )
         yield _check_escape(Placeholder(ConfigName(match[1], match[2]), match[3], match[4] or "", number, own_place), match[0])
     yield line[position:]

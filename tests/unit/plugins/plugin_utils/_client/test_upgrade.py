@@ -60,6 +60,12 @@ def test_each_misread_value_is_named_with_its_escape_and_never_printed(tmp_path:
     assert found["problem"] == ""
 
 
+def test_check_knows_the_format_and_the_block_of_each_placeholder(tmp_path: pathlib.Path) -> None:
+    script = "cat <<'END'\n@sso(app/db/password|xml)\nEND\ncat <<END\n@sso(app/db/password|xml)\nEND\n"
+    found = run_on_host(tmp_path, entry("/etc/a.sh", script), entry("/srv/compose.yaml", 'A: "@sso(app/db/password|json)"\n'))  # Compose keeps $1
+    assert [each.split(": a symbol")[0] for each in found["misfits"]] == ["/etc/a.sh: the value of app/db/password does not fit into line 5"]
+
+
 def test_value_that_cannot_be_read_does_not_count_as_fine(tmp_path: pathlib.Path) -> None:
     assert run_on_host(tmp_path, entry("/etc/a.yml", "a: @sso(app/down/pin)")) == {"misfits": [], "problem": "Problem"}
 
