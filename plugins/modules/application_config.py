@@ -218,7 +218,9 @@ def config_request_body(before: Fields, values: Fields, rules: Fields, params: F
     if not values:
         return others
     if params["merge"] and params["update"] == "always":
-        return {**values, **others, "merge": True}
+        others["merge"] = True
+        if params["data_loss"] == "accept":
+            return {**values, **others}
     # Send the version, so that a change by somebody else in the meantime is not overwritten.
     return {**values, **others, "if_version": before.get("version", 0)}
 
@@ -294,7 +296,7 @@ class ConfigChange:
 
     def write(self, values: Fields, rules: Fields) -> tuple[ChangePlan, Fields]:
         """Returns the plan, and the names of the changed fields."""
-        body = config_request_body(self.before, values, rules, self._module.params)
+        body, checked = config_request_body(self.before, values, rules, self._module.params), self.before
         try:
             response = self._put(body, dry_run=self._module.check_mode)
         except SsodRefusal as refusal:
@@ -302,6 +304,8 @@ class ConfigChange:
                 raise
             # Another host of this play may have written the same. Go on, unless that would overwrite something.
             self._read()
+            if "merge" in (body or ()) and self.before != checked:
+                return self.write(values, rules)  # Check the new version for a loss, and merge into that one.
             body = config_request_body(self.before, values, rules, self._module.params)
             response = self._put(body, dry_run=self._module.check_mode or "if_version" in (body or ()))
             if "if_version" in (body or ()) and (any(response["changes"].values()) or response.get("new_dates")):

@@ -279,6 +279,23 @@ def test_task_fails_before_it_loses_a_value(rig: Rig, ssod: FakeSsod, changes: l
 
 
 @pytest.mark.usefixtures("gateway")
+@pytest.mark.parametrize("is_activation", [True, False])
+def test_merge_checks_a_change_that_comes_between_its_check_and_its_write(rig: Rig, ssod: FakeSsod, is_activation: bool) -> None:
+    route, theirs = "PUT /v1/applications/payroll/config/gateway", {"password" if is_activation else "host": "theirs"}
+
+    def write_first(target: str, _body: t.Any) -> None:
+        if "dry_run" not in target:
+            del ssod.overrides[route]
+            ssod.put_config("payroll", "gateway", {"properties": theirs, "merge": True}, dry_run=False)
+            set_history(ssod, ACTIVATION if is_activation else {"fields": ["host"]})
+
+    ssod.overrides[route] = write_first
+    result = rig.run("application_config", **GATEWAY, **NEW_PASSWORD)
+    assert stored(ssod) == {**PROPERTIES, "password": "other", **theirs}
+    assert result.get("problem") == ("data-loss" if is_activation else None)
+
+
+@pytest.mark.usefixtures("gateway")
 def test_task_goes_on_if_no_value_in_use_is_lost(rig: Rig, ssod: FakeSsod) -> None:
     set_history(ssod, ACTIVATION)
     assert rig.run("application_config", **GATEWAY, properties={"host": "h"}, merge=True).changed
