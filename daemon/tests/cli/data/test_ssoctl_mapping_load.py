@@ -411,6 +411,13 @@ def test_table_without_a_column_shows_what_it_would_remove(fake: FakeSsod, ssoct
     assert (exit_code, LOAD in fake.request_lines(), "remove pin from mappings of app" in screen) == (1, False, True)
 
 
+def test_load_without_a_terminal_names_the_fields_that_it_has_removed(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+    fake.answers["GET /v1/applications/app"] = APPLICATION | {"fields": [{"name": "password"}, {"name": "pin"}]}
+    fake.answers[LOAD] = {"created": 0, "changed": 1, "unchanged": 0, "removed_credentials": ["pin"]}
+    result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 1))
+    assert (result.code, result.out.splitlines()[1:]) == (0, ["  removed: pin"])
+
+
 def test_load_warns_about_principals_that_this_host_does_not_know(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The warning names ten of them and counts the others."""
     names = [f"user:nobody-{number}" for number in range(12)]

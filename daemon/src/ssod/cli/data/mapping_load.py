@@ -120,6 +120,8 @@ def load(  # noqa: PLR0913  the parameters are the flags
         f"{application}: {document.created} {'would be ' if dry_run else ''}created, {document.changed} changed, "
         f"{document.unchanged} unchanged{skipped_text}; {loader.elapsed_seconds:.1f} s"
     )
+    if document.removed_credentials:
+        echo(f"  {'would be ' if dry_run else ''}removed: {', '.join(document.removed_credentials)}")
 
 
 def _confirm_credential_removals(
