@@ -85,13 +85,39 @@ def test_rollback_leaves_a_mapping_disabled(on_servers: OnServers, way: str) -> 
         await m1.mappings.put(OWNER, "people", disabled, None, dry_run=False)
         if way == "deleted mapping":
             await m1.mappings.delete(OWNER, "people", "user:ann", dry_run=False)
-        if way == "mapping":
+        if way != "application":
             told = (await m1.history.rollback(OWNER, mapping("user:ann"), 1, None, dry_run=False)).step.warning
         else:
             (told,) = (await roll_back(m1, "people", time)).problems
         (after,) = await m1.mappings.list_page(OWNER, "people", "", 10, None)
         assert (after.external_id, after.disabled_by_administrator) == ("right", True)
         assert "ssoctl mapping enable" in str(told)
+
+    on_servers(scenario)
+
+
+@pytest.mark.parametrize("way", ["present", "deleted", "undeleted before"])
+def test_rollback_leaves_a_mapping_deleted_unless_it_went_with_its_application(on_servers: OnServers, way: str) -> None:
+    async def scenario(m1: Host, _: Host) -> None:
+        async def principals() -> list[str]:
+            return [each.principal for each in await m1.mappings.list_page(OWNER, "people", "", 10, None)]
+
+        await load(m1, {"user:ann": "A", "user:bob": "B"}, "p")
+        time = now()
+        if way == "undeleted before":
+            await m1.applications.delete(ADMIN, "people", with_data=True, dry_run=False)
+            await roll_back(m1, "people", None)
+        await m1.mappings.delete(OWNER, "people", "user:ann", dry_run=False)
+        if way == "deleted":
+            await m1.applications.delete(ADMIN, "people", with_data=True, dry_run=False)
+        for dry_run in (True, False):
+            entries = (await roll_back(m1, "people", time, dry_run=dry_run)).entries
+            assert [each.step.problem for each in entries if each.step.action == "skip"] == [
+                "it is deleted now; to change that, run `ssoctl mapping rollback people user:ann --to 1`"
+            ]
+        assert await principals() == ["user:bob"]
+        await m1.history.rollback(OWNER, mapping("user:ann"), 1, None, dry_run=False)
+        assert await principals() == ["user:ann", "user:bob"]
 
     on_servers(scenario)
 

@@ -1,5 +1,6 @@
 """Decides what a rollback or an undelete does with each configuration or mapping."""
 
+import shlex
 from collections.abc import Collection, Mapping, Sequence
 from types import MappingProxyType
 from typing import NamedTuple, TypeGuard
@@ -141,6 +142,17 @@ def target_at_time(changes: ChangesSince, time: int) -> Target:
         return Target(first.name, version, written_before=written_before, was_restored=was_restored, spares_pending=True)
     is_certain = changes.action_before == "delete" or (changes.action_before is None and first.version == 1)
     return Target(first.name, 0, None if is_certain else GAP_IN_HISTORY)
+
+
+def withhold_deleted_mapping(target: Target, last: ChangeRecord, definition_changes: Sequence[ChangeRecord]) -> Target:
+    """A mapping is a right, so it stays deleted, unless it was deleted with its application. `last` is the entry's last change."""
+    if last.kind != "mapping" or last.action != "delete" or target.problem or not target.version:
+        return target
+    before = max((each for each in definition_changes if each.at <= last.at), key=lambda each: each.at, default=None)
+    if before is not None and before.action == "delete":
+        return target
+    command = shlex.join(["ssoctl", "mapping", "rollback", last.application, last.name, "--to", str(target.version)])
+    return target._replace(problem=f"it is deleted now; to change that, run `{command}`")
 
 
 def was_disabled_by_user_since(versions: Sequence[Version], number: int, principal: str) -> bool:

@@ -26,6 +26,7 @@ from ssod.core.restore import (
     find_repaired_version,
     target_at_time,
     target_of_undelete,
+    withhold_deleted_mapping,
 )
 from ssod.core.rights import RowId, Withdrawal
 from ssod.core.withdrawal_keys import RemovedField, to_key
@@ -113,7 +114,7 @@ class ApplicationRollback(ServiceBase):
             raise RollbackRefused(f"application {name} was deleted meanwhile", next_step="run it again")
         if goal.definition is not None and goal.definition.created_at != application.created_at:
             raise RollbackRefused(f"another application has the name {name} now", next_step="run it again from the beginning")
-        return await self._restore_entries(permit, application, goal, _parse_cursor(after), dry_run=dry_run)
+        return await self._restore_entries(permit, application, goal, records, _parse_cursor(after), dry_run=dry_run)
 
     async def _goal_at(self, name: str, stored: Application | None, records: Sequence[ChangeRecord], time: int) -> _Goal:
         later = [each for each in records if each.at > time]
@@ -259,14 +260,16 @@ class ApplicationRollback(ServiceBase):
         return changes
 
     async def _restore_entries(
-        self, permit: Permit, application: Application, goal: _Goal, after: str, *, dry_run: bool
+        self, permit: Permit, application: Application, goal: _Goal, records: Sequence[ChangeRecord], after: str, *, dry_run: bool
     ) -> RollbackPage:
         kind = _kind_of_entries(application)
         changed = await self._executor(
             self._repository.list_changed_entries, application.name, kind, goal.time, after, PAGE_ENTRIES
         )
-        found = (target_of_undelete(each) if goal.is_undelete else target_at_time(each, goal.time) for each in changed)
-        targets = [each for each in found if each is not None]
+        if goal.is_undelete:
+            targets = [target for each in changed if (target := target_of_undelete(each))]
+        else:
+            targets = [withhold_deleted_mapping(target_at_time(each, goal.time), each.last, records) for each in changed]
         last = changed[-1].first.name if changed else None
         entries = await self._restorer.restore(permit, application, kind, targets, goal.time, dry_run=dry_run) if targets else []
         if len(entries) < len(targets):
