@@ -35,9 +35,4 @@ build_ignore:
   - requirements
   - ruff.toml
   - scripts
-  # Of the tests, only tests/sanity/ignore-*.txt is published. `ansible-test sanity` needs these files.
-  - tests/*.py
-  - tests/hosts
-  - tests/monitoring
-  - tests/project
-  - tests/unit
+  - tests

@@ -113,13 +113,13 @@ _model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest mod
 
 _ruff() { ruff check && ruff format --check --quiet; }
 
-_mypy() { (cd daemon && mypy); }
+_mypy() { (cd daemon && mypy) && mypy --strict --python-version 3.11 roles/database_cluster/files/sso_database; }
 
 _lint() {
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
   shellcheck -x scripts/reference scripts/demo scripts/docs scripts/lock scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh tests/hosts/standins/*.sh
   shellcheck -e SC1091 roles/cluster_master/files/sso-master  # it sources a file that exists only on cluster hosts
-  shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database roles/server/files/install-ssod
+  shellcheck roles/cluster/files/sso-cluster-guard roles/database_cluster/files/sso-database{,-pair} roles/server/files/install-ssod
   _ruff
   _mypy
   yamllint -s .

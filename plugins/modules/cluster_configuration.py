@@ -18,6 +18,7 @@ author:
 description:
   - Reads the cluster's configuration (its CIB), and adds the given elements in one step. An element is identified by its id. If the cluster
     has a different element with this id, the module replaces it as a whole. Everything else in the cluster stays as it is.
+  - A resource that a person has stopped, or taken out of the cluster's control, stays so, unless O(xml) names that meta attribute.
   - The module does not overwrite changes by others. If the CIB has changed since it was read, the module reads and compares it again.
   - It works with Pacemaker 2.1 and 3.0, and with configurations in an older schema. Run it as V(root) on one member of the cluster.
   - The diff masks values whose name contains C(pass), C(secret), C(token) or C(key). No result contains O(xml).
@@ -146,7 +147,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import
     CibChange,
     CibError,
     cib_with_changes,
-    describe_ended_pauses,
     format_cib_diff,
     mask_cib_secrets,
     obsolete_cib_elements,
@@ -326,8 +326,6 @@ def main() -> None:
     try:
         require_valid_cib_options(params)
         changes = configure_cluster(cluster, lambda cib: plan_cib_changes(cib, params))
-        for warning in describe_ended_pauses(changes):
-            module.warn(warning)
         should_wait = changes and params["wait"] and not module.check_mode
         if should_wait:
             cluster.wait_until_idle(params["wait"])

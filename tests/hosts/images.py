@@ -23,7 +23,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
         "corosync",
         "corosync-qdevice",
         "resource-agents",
-        "resource-agents-paf",
+        "resource-agents-paf",  # for the previous release
         "fence-agents-redfish",
         "libxml2-utils",
     ),

@@ -20,7 +20,7 @@ INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
 # The files and folders that belong in the collection.
 PUBLISHED = (
     *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
-    *("extensions", "meta", "playbooks", "plugins", "roles", "tests/sanity/ignore-*.txt"),
+    *("extensions", "meta", "playbooks", "plugins", "roles"),
     *("daemon/LICENSE", "daemon/README.md", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
     ":(exclude)extensions/molecule",
     ":(exclude)changelogs/fragments/.keep",

@@ -11,8 +11,8 @@ def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cl
     env.ssh(primary, f"crm_resource --ban --promoted --resource sso-database-clone --node {banned}")
     env.ssh(primary, f"crm_resource --resource sso-fence-{free} --meta --set-parameter is-managed --parameter-value false")
     try:
-        text = env.run_playbook("site", "-e", "sso_database_max_connections=320").text
-        assert f"sso-fence-{free} loses its is-managed=false" in text
+        env.run_playbook("site", "-e", "sso_database_max_connections=320")
+        assert env.ssh(free, f"crm_resource --resource sso-fence-{free} --meta --get-parameter is-managed").strip() == "false"
         assert cluster.primary(free) == free
         constraints = env.ssh(free, "cibadmin --query --scope constraints")
         assert ("cli-ban" in constraints, "cli-prefer" in constraints) == (True, False)
@@ -20,6 +20,7 @@ def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cl
         assert "pacemaker.service" in env.ssh(primary, f"systemctl show --property Before {unit}")
     finally:
         env.ssh(free, "crm_resource --clear --resource sso-database-clone")
+        env.ssh(free, f"crm_resource --resource sso-fence-{free} --meta --delete-parameter is-managed")
     env.run_playbook("site")
     cluster.wait_until_healthy()
 

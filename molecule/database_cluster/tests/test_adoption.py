@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from xml.etree import ElementTree
-
 import pytest
 from support.cluster import Cluster
 from support.environment import Environment
@@ -13,12 +11,8 @@ pytestmark = pytest.mark.order(1)
 
 
 def configuration(env: Environment) -> list[str]:
-    """The cluster's stored configuration, sorted, and without the scores, which change with the replication lag of each standby."""
-    stored = ElementTree.fromstring(env.ssh("c1", "cibadmin --query --scope configuration"))
-    for attributes in stored.iterfind("./nodes/node/instance_attributes"):
-        for score in [each for each in attributes if str(each.get("name")).startswith("master-")]:
-            attributes.remove(score)
-    return sorted(ElementTree.tostring(stored, encoding="unicode").split())
+    """The cluster's stored configuration, sorted."""
+    return sorted(env.ssh("c1", "cibadmin --query --scope configuration").split())
 
 
 def postgresql_start_times(cluster: Cluster) -> list[str]:

@@ -43,7 +43,7 @@ def is_primary(env: Environment, host: str) -> bool:
     return env.sql(host, "SELECT pg_is_in_recovery()", check=False) == "f"
 
 
-@pytest.mark.parametrize("fault", select_faults(faults.power_cut, faults.master_moved, faults.two_members_rebooted))
+@pytest.mark.parametrize("fault", select_faults(faults.power_cut, faults.postgresql_frozen, faults.disk_full, faults.master_moved, faults.two_members_rebooted))
 def test_pair_recovers_and_loses_nothing(fault: Fault, cluster: Cluster, probes: Probes, report: Report) -> None:
     with assert_survives(fault.__name__, cluster, probes, report) as incident:
         fault(incident)
@@ -74,7 +74,7 @@ def test_standby_that_lacks_acknowledged_writes_is_not_promoted(env: Environment
         config_paths = [write_config(env) for _number in range(3)]
         power_off_without_rejoin(incident, primary)
         rejoin(env, standby)
-        wait_for(lambda: "this member was away" in env.ssh(standby, "crm_mon --one-shot", check=False), "crm_mon says why")
+        wait_for(lambda: "this member was away" in env.ssh(standby, f"journalctl -t sso-database --since @{incident.began:.0f}"), "the journal says why")
         end = time.monotonic() + OBSERVATION_SECONDS
         wait_for(lambda: is_primary(env, standby) or time.monotonic() > end, "the observation ends")
         assert not is_primary(env, standby)

@@ -84,6 +84,9 @@ class Cluster:
         streaming = self.env.sql(master, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'", check=False)
         if streaming != str(len(self.members) - 1):
             return f"{streaming} standbys stream"
+        scores = [each.get("value") for each in status.iterfind("./node_attributes/node/attribute[@name='master-sso-database']")]
+        if scores != ["1000"] * len(self.members):
+            return f"promotion scores of the database: {scores}"
         if len(self.members) > 2:
             return ""
         # In a pair, either member may be lost next only when both have all data.

@@ -16,10 +16,13 @@ from .hosts import HostError
 from .probes import Probes, Requests, count_lost_values
 from .report import FAULT_RUNS, IS_MEASURING, Report
 from .waiting import wait_for
+from .writer import Writer, running_writer
 
 POSTMASTER = "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"
 # During these faults, the surviving servers refuse nothing, except writes while the database moves.
 LOSSES_OF_THE_MASTER = {"ssod_killed", "ssod_frozen", "power_cut", "network_cut", "split_brain"}
+# With the database in the cluster, writes work again within these seconds.
+WRITE_TARGETS = {"postgresql_frozen": 45, "disk_full": 30}
 
 
 @dataclass
@@ -27,6 +30,7 @@ class Incident:
     """One fault in progress. The fault lists in `down` the hosts whose ssod it ends: decrypts may fail only there."""
 
     cluster: Cluster
+    writer: Writer
     master: str
     standby: str
     began: float
@@ -49,24 +53,30 @@ def assert_survives(name: str, cluster: Cluster, probes: Probes, report: Report)
     env = cluster.env
     old, standby = cluster.master_and_standby()
     epoch = env.server(old)["epoch"]
-    recording = probes.record()
-    incident = Incident(cluster, old, standby, recording.began, recording.began)
-    yield incident
-    for host in incident.down:
-        cluster.wait_for_boot(host)
-    cluster.wait_until_healthy()
-    healthy_after = time.time() - recording.began
+    with running_writer(env) as writer:
+        recording = probes.record()
+        incident = Incident(cluster, writer, old, standby, recording.began, recording.began)
+        yield incident
+        for host in incident.down:
+            cluster.wait_for_boot(host)
+        cluster.wait_until_healthy()
+        healthy_after = time.time() - recording.began
+        writer.wait_for_writes()
     requests = recording.read()
     # The command that cuts the power takes a second. The host answers its probe every 0.1 s until the power is off, so its last answer
     # marks the start of the fault.
     began = max((line["answered"] for line in requests.lines[old] if line["answered"] <= incident.effective_at), default=recording.began)
     survivors = [host for host in env.servers if host not in incident.down]
     failed, lost, new = requests.failed("decrypt", survivors), count_lost_values(env, requests, survivors[-1]), env.master()
+    lost += len(writer.lost(new if cluster.runs_database else env.groups["sso_database"]["hosts"][0]))
+    writes_again = max(writer.seconds_until_steady(began), writer.longest_pause())
     refused, reported = requests.refused(survivors, writes=not cluster.runs_database), requests.seconds_until_grace_is_reported(survivors, began)
     figures = {
         "refused": len(refused),
         "loss_reported_seconds": reported,
         "encrypts_again_seconds": round(max(requests.seconds_until_encrypting(host, began) for host in survivors), 2),
+        "writes_again_seconds": round(writes_again, 2),
+        "longest_pause_of_writes_seconds": round(writer.longest_pause(), 2),
         "longest_pause_seconds": round(max(requests.longest_pause(host, began) for host in survivors), 2),
         "decrypts": requests.count("decrypt"),
         "failed_decrypts": len(failed),
@@ -82,6 +92,8 @@ def assert_survives(name: str, cluster: Cluster, probes: Probes, report: Report)
     assert [host for host in survivors if len(requests.lines[host]) < healthy_after] == [], "a probe sent less than one request a second"
     assert failed == []
     assert lost == 0
+    if cluster.runs_database and name in WRITE_TARGETS:
+        report.check_duration(name, writes_again, WRITE_TARGETS[name])
     if name in LOSSES_OF_THE_MASTER:
         assert refused == []
     if name in {"ssod_killed", "ssod_frozen"}:  # a lost host may be replaced before a connection to it times out
@@ -152,8 +164,8 @@ def master_moved(incident: Incident) -> None:
 
 
 def disk_full(incident: Incident) -> None:
-    """Another member becomes the master. The host recovers when there is space again."""
-    env = incident.cluster.env
+    """Another member becomes the master, and the primary. The host recovers by itself when there is space again."""
+    cluster, env = incident.cluster, incident.cluster.env
 
     def has_moved() -> bool:
         try:
@@ -163,10 +175,42 @@ def disk_full(incident: Incident) -> None:
 
     faults.fill_disk(env, incident.master)
     wait_for(has_moved, "another member is the master")
-    if incident.cluster.runs_database:
+    if cluster.runs_database:
         incident.down.append(incident.master)
+        wait_for(lambda: cluster.primary(incident.standby) not in {None, incident.master}, "another member is the primary")
+        incident.writer.wait_for_writes(10)
+        _wait_for_full_disks(incident, [incident.master])
     faults.free_disk(env, incident.master)
-    env.ssh(incident.master, "crm_resource --cleanup 2>&1", check=False)
+    assert cluster.fence_actions(incident.began) == []
+
+
+def all_disks_full(incident: Incident) -> None:
+    """No member could write, so neither a failover nor fencing would help."""
+    cluster, env = incident.cluster, incident.cluster.env
+    for host in cluster.members:
+        faults.fill_disk(env, host)
+    incident.down += cluster.members
+    _wait_for_full_disks(incident, cluster.members)
+    wait_for(lambda: sum(not each.is_acknowledged for each in incident.writer.writes()) >= 20, "writes are refused")
+    for host in cluster.members:
+        faults.free_disk(env, host)
+    cluster.wait_until_healthy()
+    assert cluster.fence_actions(incident.began) == []
+
+
+def _wait_for_full_disks(incident: Incident, hosts: list[str]) -> None:
+    def are_named() -> bool:
+        health = incident.cluster.env.ssh(incident.standby, "ssoctl check-health", check=False)
+        return all(f"the disk of the database on {host} is full" in health for host in hosts)
+
+    wait_for(are_named, "the status names the full disks")
+
+
+def postgresql_frozen(incident: Incident) -> None:
+    """Every process of the primary stops, as with a disk that hangs. The host and Pacemaker go on."""
+    cluster = incident.cluster
+    cluster.env.ssh(incident.master, f"kill -STOP {POSTMASTER} && pkill -STOP --parent {POSTMASTER}")
+    wait_for(lambda: cluster.primary(incident.standby) not in {None, incident.master}, "another member is the primary")
 
 
 def postgresql_killed(incident: Incident) -> None:

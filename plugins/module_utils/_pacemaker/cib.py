@@ -32,6 +32,7 @@ RENAMED_CLUSTER_PROPERTIES = {
     "stonith-watchdog-timeout": "fencing-watchdog-timeout",
     "fence-reaction": "fencing-reaction",
 }
+CIB_PAUSES = {("target-role", "stopped"), ("target-role", "unpromoted"), ("target-role", "slave"), ("is-managed", "false"), ("maintenance", "true")}
 # These sections always exist. All others are created with their first element, and removed with their last.
 REQUIRED_CIB_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
 
@@ -126,8 +127,8 @@ def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties:
                     f"there is an existing resource of the same name: {_describe_cib_element(existing)} "
                     f"in section {desired_section.tag} is not {_describe_cib_element(incoming)}"
                 )
-            elif canonical_cib_element(existing) != canonical_cib_element(incoming):
-                changes.append(CibChange(desired_section.tag, existing, incoming))
+            elif canonical_cib_element(existing) != canonical_cib_element(replacement := with_pauses_of(existing, incoming)):
+                changes.append(CibChange(desired_section.tag, existing, replacement))
     replaced = {id(part) for change in changes if change.before is not None for part in change.before.iter()}
     taken = {part.get("id"): part for part in configuration.iter() if id(part) not in replaced and part.tag not in CIB_REFERENCE_TAGS}
     for change in changes:
@@ -141,15 +142,24 @@ def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties:
     return changes + _plan_cluster_properties(configuration, properties)
 
 
-def describe_ended_pauses(changes: t.Iterable[CibChange]) -> list[str]:
-    """A warning for each replaced resource that a person had stopped, or taken out of the cluster's control."""
-    pauses = {("target-role", "stopped"), ("target-role", "unpromoted"), ("is-managed", "false"), ("maintenance", "true")}
+def with_pauses_of(existing: ET.Element, incoming: ET.Element) -> ET.Element:
+    """`incoming`, with each setting by which a person has stopped a resource of `existing`, or taken it out of the cluster's control.
 
-    def find_pauses(element: ET.Element) -> set[tuple[str, str]]:
-        return pauses & {(pair.get("name", ""), pair.get("value", "").lower()) for pair in element.iterfind(".//meta_attributes/nvpair")}
-
-    replaced = (each for each in changes if each.action == "replace")
-    return [f"{each.id} loses its {name}={value}" for each in replaced for name, value in sorted(find_pauses(each.before) - find_pauses(each.after))]
+    Only an element that names such a setting itself changes it.
+    """
+    result = copy.deepcopy(incoming)
+    for old in existing.iter():
+        new = next((each for each in result.iter(old.tag) if each.get("id") == old.get("id")), None)
+        for old_set in old.findall("meta_attributes") if new is not None else ():
+            named = {pair.get("name") for pair in new.iterfind("meta_attributes/nvpair")}
+            pauses = [pair for pair in old_set if (pair.get("name"), pair.get("value", "").lower()) in CIB_PAUSES and pair.get("name") not in named]
+            new_set = _find_child_by_id(new, old_set.get("id", ""))
+            if pauses and new_set is None:
+                new_set = ET.Element(old_set.tag, old_set.attrib)
+                new.insert(list(old).index(old_set), new_set)
+            for pair in pauses:
+                new_set.insert(list(old_set).index(pair), copy.deepcopy(pair))
+    return result
 
 
 def plan_cib_removals(configuration: ET.Element, desired: ET.Element) -> list[CibChange]:

@@ -27,6 +27,8 @@ NOT_SET_UP = "is not set up completely, and cannot take over: run site.yml"
 FENCING_SWITCHES = ("fencing-enabled", "stonith-enabled")  # Pacemaker knows the first name from 3.0.2 on, and prefers it
 COMMAND_TIMEOUT = 5
 BAN_WEIGHT = "-1000000"
+FULL_DISK_SCORE = "1"  # the promotion score that the agent sso-database gives a member with a full disk
+RESTART_MARK = "sso-database-restart"  # this node attribute says that the role database_cluster has set the maintenance, and not a person
 
 
 class Obstacle(t.NamedTuple):
@@ -142,6 +144,10 @@ class _View:
     def _has_option(self, name: str) -> bool:
         return self.status.find(f"summary/cluster_options[@{name}='true']") is not None
 
+    def _attribute(self, member: str, name: str) -> str:
+        found = self.status.find(f"node_attributes/node[@name='{member}']/attribute[@name='{name}']")
+        return "" if found is None else found.get("value", "")
+
     def _is_placed(self, resource: str, member: str) -> bool:
         placement = self.configuration.find(f"constraints/rsc_location[@id='{resource}-on-{member}']")
         return self._has_option("symmetric-cluster") if placement is None else placement.get("score") == "0"
@@ -149,6 +155,8 @@ class _View:
     def cluster_obstacles(self) -> t.Iterator[Obstacle]:
         for name in (name for name, node in self.nodes.items() if node.get("unclean") == "true"):
             yield Obstacle("stuck", f"the cluster has not fenced {name}, and waits for that: see docs/runbooks/cluster-fencing-failed.md", name)
+        restarting = [name for name in self.members if self._attribute(name, RESTART_MARK)]
+        yield from (Obstacle("stuck", f"{name} is in maintenance for a restart: if that run was interrupted, run site.yml", name) for name in restarting)
         pauses = [
             f"the cluster has {option} set, so nothing fails over: end it with `crm_attribute --name {option} --delete`"
             for option in ("maintenance-mode", "stop-all-resources")
@@ -156,10 +164,10 @@ class _View:
         ] or [
             f"{name} is in maintenance, so nothing moves from or to it: end it with `crm_attribute --node {name} --name maintenance --delete`"
             for name in self.members
-            if self.nodes[name].get("maintenance") == "true"
+            if self.nodes[name].get("maintenance") == "true" and name not in restarting
         ]
         yield from (Obstacle("paused", text) for text in pauses)
-        for name, resource in () if pauses else self.resources.items():
+        for name, resource in () if pauses or restarting else self.resources.items():
             settings = f"see its meta attributes with `crm_resource --resource {name} --query-xml`"
             if any(each.get("blocked") == each.get("failed") == "true" for each in resource.iter()):
                 yield Obstacle("stuck", f"{name} is blocked by a failure: see `crm_mon --one-shot`, then run `crm_resource --cleanup --resource {name}`")
@@ -189,17 +197,23 @@ class _View:
         return None
 
     def _find_unfitness(self, resource: str, member: str) -> Obstacle | None:
-        if resource not in (MASTER_CLONE, DATABASE_CLONE) or member == find_promoted(self.status, resource):
+        if resource not in (MASTER_CLONE, DATABASE_CLONE):
             return None
-        primitive = resource[: -len("-clone")]
-        score = self.status.find(f"node_attributes/node[@name='{member}']/attribute[@name='master-{primitive}']")
+        primitive, promoted = resource[: -len("-clone")], find_promoted(self.status, resource)
+        score = self._attribute(member, f"master-{primitive}")
+        if resource == DATABASE_CLONE and score == FULL_DISK_SCORE:
+            return Obstacle("unfit", f"the disk of the database on {member} is full: free some space there", member, resource)
+        if member == promoted:
+            return None
         is_pair = resource == DATABASE_CLONE and self._database_size == 2
         if self.resources[resource].find(f"resource[@active='true'][@failed='false']/node[@name='{member}']") is None:
             reason = f"{primitive} does not run there: see `crm_mon --one-shot --failcounts`"
-        elif score is None or score.get("value", "").startswith("-") or (is_pair and f'host="{member}" value="yes"' not in self.pair):
-            reason = "its ssod is not fit: see `ssoctl status` there" if resource == MASTER_CLONE else "its PostgreSQL has not caught up with a primary"
-        else:
+        elif score and not score.startswith("-") and not (is_pair and f'host="{member}" value="yes"' not in self.pair):
             return None
+        elif resource == MASTER_CLONE:
+            reason = "its ssod is not fit: see `ssoctl status` there"
+        else:
+            reason = "its PostgreSQL has not caught up with a primary: see `journalctl -t sso-database` there"
         return Obstacle("unfit", f"{member} cannot take over, because {reason}", member, resource)
 
     @property

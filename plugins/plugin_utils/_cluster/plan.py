@@ -85,13 +85,18 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     steps: list[Fields] = []
     if running is None:
         errors = [*_stopped_cluster_errors(inventory, hosts), *silent]
-    elif not (errors := silent or running.split_errors()):
+    elif not (errors := silent or running.split_errors() or _pause_errors(running)):
         errors, steps = _plan_changes(inventory, running, nodes)
     if begun := {host.given_up for host in hosts.values()} - {"", ",".join(sorted(inventory.lost))}:
         errors = [f"a rebuild of the cluster is not complete: run rebuild_cluster.yml -e sso_lost_members={min(begun)}"]
     is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
     errors += loopback_errors(addresses, hosts)
     return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
+
+
+def _pause_errors(running: RunningCluster) -> list[str]:
+    """The run restarts services and waits for the cluster, which a person has told not to act."""
+    return [f"somebody has paused the cluster, so ask that person first: {each['text']}" for each in running.obstacles("paused")]
 
 
 def _number_nodes(addresses: t.Mapping[str, str], in_files: Nodes, running: RunningCluster | None) -> Nodes:

@@ -4,8 +4,7 @@ _sso_database_role: ssod
 _sso_database_map: sso
 # The role database_cluster uses the tasks of this role. It sets this to true, because Pacemaker then runs PostgreSQL.
 _sso_database_is_member: false
-_sso_database_more_packages: []
-_sso_database_packages: "{{ [_sso_os.postgresql_server] + _sso_os.postgresql_packages + _sso_database_more_packages }}"
+_sso_database_packages: "{{ [_sso_os.postgresql_server] + _sso_os.postgresql_packages }}"
 _sso_database_tls: /etc/postgresql/tls
 # All servers of the inventory, except the one that remove_server.yml is removing.
 _sso_server_names: "{{ groups['sso_servers'] | default([]) | difference([sso_removed_server | default('', true)]) | sort }}"

@@ -45,12 +45,11 @@
 
 - name: Copy the first member's data to the others
   ansible.builtin.command:
-    argv: "{{ _sso_as_postgres + [_sso_database_rejoin] }}"
+    argv: "{{ _sso_as_postgres + [_sso_database_tool, 'rejoin'] }}"
   register: __sso_copied
   changed_when: "'clone' in __sso_copied.stdout"
   when: inventory_hostname != _sso_data.origin
 
-# Do this last, and shut PostgreSQL down cleanly. Then PAF promotes this member first.
 - name: Stop the first member
   ansible.builtin.systemd_service:
     name: "{{ _sso_database_service }}"

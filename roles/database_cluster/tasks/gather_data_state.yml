@@ -18,7 +18,7 @@
                           AND setting::int > coalesce((SELECT f.setting FROM pg_file_settings f WHERE f.name = s.name ORDER BY seqno DESC LIMIT 1),
                                                       boot_val)::int
          UNION ALL SELECT 'streams' FROM pg_stat_wal_receiver WHERE status = 'streaming'" 2>/dev/null || exit 0
-      # If this file exists, PostgreSQL was started with higher values than configured (sso-database-settings).
+      # If this file exists, PostgreSQL was started with higher values than configured.
       [ ! -e {{ _sso_database_configuration }}/conf.d/sso-database-needed.conf ] || printf 'restart\nlowered\n'
   register: __sso_copy
   check_mode: false

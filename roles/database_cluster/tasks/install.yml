@@ -1,10 +1,8 @@
 ---
-- name: Install PostgreSQL and PAF
+- name: Install PostgreSQL
   ansible.builtin.include_role:
     name: holdfast.sso.database
     tasks_from: install
-  vars:
-    _sso_database_more_packages: [resource-agents-paf]
 
 - name: Make the directories for our agent and its tools
   ansible.builtin.file:

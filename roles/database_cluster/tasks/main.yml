@@ -23,11 +23,11 @@
     reasons: "{{ '_database.members.running_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars, port=sso_database_port | int) }}"
   run_once: true
 
-- name: Install PostgreSQL, PAF and our agent
+- name: Install PostgreSQL and our agent
   # If one member fails, stop on all members.
   any_errors_fatal: true
   block:
-    - name: Install PostgreSQL, PAF and our agent
+    - name: Install PostgreSQL and our agent
       ansible.builtin.import_tasks: install.yml
 
 - name: Configure PostgreSQL, form the cluster, and make the SSO database
@@ -60,6 +60,21 @@
 
     - name: Run all members with the present configuration
       ansible.builtin.import_tasks: run.yml
+
+    # Not earlier: a monitor of the previous agent may still have called these.
+    - name: Install the command for the loss of one of two members
+      ansible.builtin.copy:
+        src: sso-database-pair
+        dest: "{{ _sso_database_tools }}/"
+        owner: root
+        group: root
+        mode: "0755"
+
+    - name: Remove the programs that our tool has replaced
+      ansible.builtin.file:
+        path: "{{ _sso_database_tools }}/{{ item }}"
+        state: absent
+      loop: [sso-database-rejoin, sso-database-settings]
 
     - name: Make the SSO database
       ansible.builtin.include_tasks: sso_database.yml

@@ -1,5 +1,5 @@
 ---
-- name: Make the login for replication, with the rights for rewinds and elections
+- name: Make the login for replication, with the rights for rewinds
   ansible.builtin.command:
     argv: "{{ _sso_database_psql + ['--port=' ~ sso_database_port | int] }}"
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"

@@ -18,7 +18,7 @@
     # If a setting such as max_connections was lowered, a standby needs the old value until the WAL shows that the primary uses the new one.
     - name: Wait until PostgreSQL would start with the present configuration
       ansible.builtin.command:
-        argv: "{{ _sso_as_postgres + [_sso_database_settings_tool, '--may-restart'] }}"
+        argv: "{{ _sso_as_postgres + [_sso_database_tool, 'may-restart'] }}"
       register: __sso_startable
       until: __sso_startable is not failed
       retries: 30

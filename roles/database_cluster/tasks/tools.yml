@@ -1,13 +1,18 @@
 ---
-- name: Install our agent and its tools
-  ansible.builtin.copy:
-    src: "{{ item | basename }}"
-    dest: "{{ item }}"
+- name: Install the program that does the work of our agent
+  ansible.builtin.template:
+    src: sso-database-tool.j2
+    dest: "{{ _sso_database_tool }}"
     owner: root
     group: root
     mode: "0755"
-  loop:
-    - "{{ _sso_database_agent }}"
-    - "{{ _sso_database_rejoin }}"
-    - "{{ _sso_database_pair }}"
-    - "{{ _sso_database_settings_tool }}"
+    validate: /usr/bin/python3 %s --help
+  diff: false  # each module is one long line
+
+- name: Install our agent
+  ansible.builtin.copy:
+    src: sso-database
+    dest: "{{ _sso_database_agent }}"
+    owner: root
+    group: root
+    mode: "0755"

@@ -7,9 +7,7 @@ _sso_database_replicator: sso_replicator
 _sso_database_replication_map: sso_replication
 _sso_database_agent: /usr/lib/ocf/resource.d/holdfast/sso-database
 _sso_database_tools: /usr/local/lib/holdfast
-_sso_database_rejoin: "{{ _sso_database_tools }}/sso-database-rejoin"
-_sso_database_pair: "{{ _sso_database_tools }}/sso-database-pair"
-_sso_database_settings_tool: "{{ _sso_database_tools }}/sso-database-settings"
+_sso_database_tool: "{{ _sso_database_tools }}/sso-database-tool"
 _sso_database_data: "{{ _sso_cluster.data_directory }}"
 _sso_member_addresses: "{{ dict(_sso_database_members | zip(_sso_database_members | map('extract', hostvars, '_sso_member_address'))) }}"
 # How a member logs in to another: for replication, for a rewind, and to find the primary.

@@ -162,6 +162,24 @@ def test_replaced_element_keeps_its_position(live_cib: ET.Element) -> None:
     assert [pair.get("value") for pair in new.iter("nvpair") if pair.get("name") == "password"] == ["another-password"]
 
 
+@pytest.mark.parametrize(("name", "value"), [("target-role", "Stopped"), ("is-managed", "false"), ("maintenance", "true")])
+def test_pause_of_a_person_stays_unless_the_task_names_it(live_cib: ET.Element, name: str, value: str) -> None:
+    existing = configured_cib(live_cib)
+    device = existing.find("configuration/resources/primitive[@id='sso-fence-b1']")
+    assert device is not None
+    device.append(ET.fromstring(f'<meta_attributes id="theirs"><nvpair id="pause" name="{name}" value="{value}"/></meta_attributes>'))
+    assert cib.plan_cib_updates(configuration_element(existing), desired_configuration(), {}) == []
+
+    def values_after(desired: ET.Element) -> list[str | None]:
+        (change,) = cib.plan_cib_updates(configuration_element(existing), desired, {})
+        return [pair.get("value") for pair in change.after.iter("nvpair") if pair.get("name") == name]
+
+    desired = desired_configuration("another-password")
+    assert values_after(desired) == [value]
+    next(desired.iter("primitive")).append(ET.fromstring(f'<meta_attributes id="ours"><nvpair id="named" name="{name}" value="other"/></meta_attributes>'))
+    assert values_after(desired) == ["other"]
+
+
 def test_reordered_children_are_a_change() -> None:
     """The members of a group start in their order."""
     one = ET.fromstring('<group id="g"><primitive id="a"/><primitive id="b"/></group>')

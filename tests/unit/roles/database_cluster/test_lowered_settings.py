@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import importlib.util
-from importlib.machinery import SourceFileLoader
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
+from sso_database.postgres import Postgres
+from sso_database.settings import find_missing, keep_needed
 
 ROLES = Path(__file__).parents[4] / "roles"
-TOOL = ROLES / "database_cluster/files/sso-database-settings"
 # Fakes of PostgreSQL's programs. They print German text on a host with a German locale.
 CONTROLDATA = """#!/bin/sh
 [ "$LC_ALL" = C ] || { echo 'Einstellung von max_connections: 300'; exit; }
@@ -27,7 +25,7 @@ END
 """
 POSTGRES = """#!/bin/sh
 case $4 in
-max_connections) echo "$CONNECTIONS" ;;
+max_connections) cat "$2/connections" ;;
 max_prepared_transactions) echo 0 ;;
 min_wal_size) echo 80 ;;
 *_size) echo 1024 ;;
@@ -37,42 +35,37 @@ esac
 
 
 @pytest.fixture
-def member(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
+def member(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Postgres:
     """A member whose primary had 300 connections. It still has the value 700 from an earlier start."""
-    loader = SourceFileLoader("sso_database_settings", str(TOOL))
-    spec = importlib.util.spec_from_loader(loader.name, loader)
-    assert spec is not None
-    module = importlib.util.module_from_spec(spec)
-    loader.exec_module(module)
     for name, text in {"pg_controldata": CONTROLDATA, "postgres": POSTGRES}.items():
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
     (tmp_path / "conf.d").mkdir()
     (tmp_path / "conf.d/sso-database-needed.conf").write_text("max_connections = 700\n")
     monkeypatch.setenv("LC_ALL", "de_DE.UTF-8")
-    return module.Member(dict.fromkeys(("binaries", "configuration", "data"), str(tmp_path)))
+    return Postgres(tmp_path, tmp_path, tmp_path, 5432)
 
 
 @pytest.mark.parametrize(("connections", "kept"), [("100", ["max_connections = 300"]), ("300", []), ("500", [])])
-def test_standby_starts_with_the_primarys_settings(member: Any, monkeypatch: pytest.MonkeyPatch, connections: str, kept: list[str]) -> None:
+def test_standby_starts_with_the_primarys_settings(member: Postgres, connections: str, kept: list[str]) -> None:
     """PostgreSQL refuses to start with less. If the configured value is high enough, no other value is stored."""
-    monkeypatch.setenv("CONNECTIONS", connections)
-    member.keep()
-    lines = member.kept.read_text().splitlines() if member.kept.exists() else []
+    (member.configuration / "connections").write_text(connections)
+    keep_needed(member)
+    lines = member.settings_file("needed").read_text().splitlines() if member.settings_file("needed").exists() else []
     assert [line for line in lines if not line.startswith("#")] == kept
 
 
-def test_missing_settings_ignore_values_from_an_earlier_start(member: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_settings_ignore_values_from_an_earlier_start(member: Postgres) -> None:
     """Only the values that people have configured count."""
-    monkeypatch.setenv("CONNECTIONS", "100")
-    assert member.missing() == {"max_connections": 300} and not member.kept.exists()
+    (member.configuration / "connections").write_text("100")
+    assert find_missing(member) == {"max_connections": 300} and not member.settings_file("needed").exists()
 
 
-def test_wal_size_limits_are_at_least_two_segments(member: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wal_size_limits_are_at_least_two_segments(member: Postgres) -> None:
     """A host whose PostgreSQL was created with shorter segments has lower limits."""
-    monkeypatch.setenv("CONNECTIONS", "300")
-    member.keep()
-    assert member.limits.read_text().splitlines()[1:] == ["min_wal_size = 128MB"]
+    (member.configuration / "connections").write_text("300")
+    keep_needed(member)
+    assert member.settings_file("wal").read_text().splitlines()[1:] == ["min_wal_size = 128MB"]
 
 
 def test_database_roles_share_no_variable_names() -> None:

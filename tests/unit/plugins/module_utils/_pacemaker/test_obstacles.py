@@ -11,6 +11,7 @@ import xml.etree.ElementTree as ET
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import Readings, list_obstacles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.master import judge_failover, move_errors
+from sso_database.pacemaker import Score
 
 STOPPED_ADDRESS = '<resource id="sso-master-address" role="Stopped"/>'
 # The node `other` belongs to people who manage the cluster, and is no member.
@@ -79,6 +80,26 @@ def test_each_state_warns_and_refuses_what_it_prevents(old: str, new: str, kinds
     assert [node for node in "bc" if move_errors(obstacles=obstacles, node=node)] == list(refused)
     assert bool(judge_failover(obstacles=obstacles, has_changed_members=True)["errors"]) == bool(kinds)
     assert bool(judge_failover(obstacles=obstacles, has_changed_members=False)["errors"]) == kinds.startswith(("quorum", "stuck", "unfit"))
+
+
+def find(status: str) -> list[tuple[str, str]]:
+    _healthy, configuration, quorum = HEALTHY.split("|")
+    return [(each["kind"], each["text"]) for each in list_obstacles(Readings(ET.fromstring(status), ET.fromstring(configuration), quorum))]
+
+
+def test_interrupted_restart_is_no_pause_of_a_person() -> None:
+    status = HEALTHY.partition("|")[0].replace('"b" online', '"b" maintenance="true" online').replace("<clone", '<clone managed="false"')
+    assert [kind for kind, _text in find(status)] == ["paused"]
+    marked = status.replace('<node name="b"><attribute', '<node name="b"><attribute name="sso-database-restart" value="true"/><attribute')
+    assert find(marked) == [("stuck", "b is in maintenance for a restart: if that run was interrupted, run site.yml")]
+
+
+def test_full_disk_is_named_on_the_primary_too() -> None:
+    status = HEALTHY.partition("|")[0].replace("sso-master", "sso-database")
+    status = status.replace(
+        "<node_attributes>", f'<node_attributes><node name="a"><attribute name="master-sso-database" value="{Score.FULL_DISK.value}"/></node>'
+    )
+    assert ("unfit", "the disk of the database on a is full: free some space there") in find(status)
 
 
 def test_silent_pacemaker_never_counts_as_healthy() -> None:
