@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Mapping
 from xml.etree import ElementTree
 
 from .election import Plan, State, plan_promotion
-from .errors import Failure, Refusal, Timeout, TooFew
+from .errors import Refusal, Timeout, TooFew
 from .members import Members
 from .pacemaker import INSTANCES, Pacemaker
 from .system import remove_durably, wait_until, write_durably
