@@ -126,6 +126,13 @@ def test_copy_is_sealed_with_the_new_key_and_the_old_key_is_deleted(name: str, e
     assert decrypts(name)
 
 
+def test_standby_opens_its_key_after_an_update_of_secure_boot(env: Environment, decrypts: Callable[[str], bool]) -> None:
+    """The firmware measures the lists of Secure Boot into PCR 7."""
+    env.ssh("m2", f"tpm2_pcrextend --tcti swtpm:host=127.0.0.1,port=2321 7:sha256={'ab' * 32}")
+    env.ssh("m2", "systemctl restart ssod")
+    wait_for(lambda: decrypts("m2"), "m2 decrypts")
+
+
 @pytest.mark.usefixtures("master_off")
 def test_servers_restart_without_the_master_and_decrypt(env: Environment, alice: Person, decrypts: Callable[[str], bool]) -> None:
     for host in ("m2", "s1"):

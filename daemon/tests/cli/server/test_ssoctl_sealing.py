@@ -13,7 +13,7 @@ from ssoctl_harness import Ssoctl
 FAKE_SYSTEMD_CREDS = """#!/bin/sh
 printf '%s\\n' "$@" > "$(dirname "$0")/arguments"
 cat > "$(dirname "$0")/piped"
-{ printf 'sealed:'; cat "$(dirname "$0")/piped"; } > "$5"
+{ printf 'sealed:'; cat "$(dirname "$0")/piped"; } > "$6"
 """
 # The same, but it can also decrypt its files.
 DECRYPTING_SYSTEMD_CREDS = FAKE_SYSTEMD_CREDS.replace(
@@ -45,7 +45,8 @@ def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: 
     assert ssoctl("sealing", "create", "--output", output).code == 0
     key = (programs / "piped").read_bytes()
     assert len(key) == 32
-    assert (programs / "arguments").read_text().split()[:4] == ["encrypt", "--name=sealing-key", "--with-key=auto", "-"]
+    arguments = (programs / "arguments").read_text().split()
+    assert arguments[:5] == ["encrypt", "--name=sealing-key", "--with-key=auto", "--tpm2-pcrs=", "-"]
     assert output.read_bytes() == b"sealed:" + key
     assert stat.S_IMODE(output.stat().st_mode) == 0o600
     assert output.stat().st_nlink == 1

@@ -100,8 +100,9 @@ def _find_systemd_creds() -> str:
 
 
 def _encrypt_with_systemd_creds(program: str, name: str, with_key: SystemdCredsKeySource, content: bytes, file: Path) -> None:
+    # Before version 258, systemd binds to PCR 7 by default. An update of Secure Boot's lists changes it on all hosts at once.
     process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
-        [program, "encrypt", f"--name={name}", f"--with-key={with_key}", "-", str(file)],
+        [program, "encrypt", f"--name={name}", f"--with-key={with_key}", "--tpm2-pcrs=", "-", str(file)],
         input=content,
         capture_output=True,
         check=False,
