@@ -128,6 +128,8 @@ class PasswordChange:
         if pending is None and self._params["discard"]:
             return {**result, "summary": f"{self._entry} has no pending value"}
         fields = self._claim(pending, current, dry_run=True)["fields"]
+        grants = self._api.get("applications", self._application, "unit-credentials")["unit_credentials"]
+        result["units"] = sorted({each["unit"] for each in grants if each["config"] == self._name and each["field"] in fields})
         self.changed = self._dry_run
         verb = "discard" if self._params["discard"] else "complete" if pending else "make"
         return {**result, "summary": f"this would {verb} a change of {', '.join(fields)} of {self._entry}"}

@@ -92,14 +92,22 @@ def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence
     return {"hosts": hosts, "absent": [name for name in others if name not in programs], "programs": programs}
 
 
-def judge_readers(*, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str]) -> dict[str, list[str]]:
-    """The `errors` and `warnings` about the certificates from `find_readers` that the run cannot ask."""
+def judge_readers(
+    *, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str], units: t.Sequence[str] = ()
+) -> dict[str, list[str]]:
+    """The `errors` and `warnings` about the readers that the run cannot ask: certificates from `find_readers`, and `units` with a grant."""
     refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
     unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
     errors = [f"{name} may read the value and use the other account, but is neither in this inventory nor a known program" for name in refused]
-    advice = f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add -e sso_unchecked_hosts={','.join(refused)}"
+    refused_units = [unit for unit in units if has_accounts and unit not in accepted]
+    option = f"-e sso_unchecked_hosts={','.join([*accepted, *refused, *refused_units])}"
+    if refused:
+        errors.append(f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add {option}")
+    if refused_units:
+        errors += [f"{unit} loads the value through a grant, and keeps its account until it restarts" for unit in refused_units]
+        errors.append(f"Next: restart each such unit on every server where it has run since before the last change. Then add {option}")
     warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
-    return {"errors": errors and [*errors, advice], "warnings": warnings if unchecked else []}
+    return {"errors": errors, "warnings": warnings if unchecked else []}
 
 
 def _has_no_deliveries(result: Result) -> bool:

@@ -188,9 +188,16 @@ def test_no_login_fails_in_three_changes_of_two_accounts(
             with env.using(inventories=[each for each in env.inventories[:-2] if each.name != "clients.yml"] + [servers_only]):
                 refusal = env.run_failing_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b")).text
             assert "web1 may read the value and use the other account, but is neither in this inventory nor a known program" in refusal
+            grants = {"job.service": "shared", "other.service": "postgresql"}
+            for unit, config in grants.items():
+                env.api("m1", "PUT", f"{APPLICATION}/unit-credentials/{unit}/orders", {"config": config, "field": "password"})
+            refusal = env.run_failing_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b")).text
+            assert ("job.service loads the value through a grant" in refusal, "other.service" in refusal) == (True, False)
             for _ in range(3):
-                env.run_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b"))
+                env.run_playbook("change_password", *shared.arguments(accounts="orders_a,orders_b", unchecked_hosts="job.service"))
                 shared.stored()
+            for unit in grants:
+                env.api("m1", "DELETE", f"{APPLICATION}/unit-credentials/{unit}/orders")
         expected = ["orders_a", "orders_b"] * 2
         wait_for(lambda: [user for user, _ in itertools.groupby(user for user, _code in logins())] == expected, "the unit has used each account twice")
         # psql ends with 2 if its login fails, and with 143 if the unit restarts.

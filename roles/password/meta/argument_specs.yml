@@ -32,7 +32,9 @@ argument_specs:
         elements: str
         default: []
       sso_unchecked_hosts:
-        description: With O(sso_accounts), the hosts that may read the value, and that need not answer or be in the inventory. They can be locked out.
+        description:
+          - With O(sso_accounts), the hosts that may read the value, and that need not answer or be in the inventory. They can be locked out.
+          - Also the units that load the value through a grant, and that you have restarted since the last change.
         type: list
         elements: str
         default: []

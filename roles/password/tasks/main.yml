@@ -38,7 +38,7 @@
   vars:
     _sso_password_verdict: >-
       {{ '_password.judge_readers' | holdfast.sso._decide(
-           readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked) }}
+           readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked, units=_sso_password_plan.units) }}
   when: not _sso_password_discards
 
 - name: Change the password

@@ -121,6 +121,14 @@ def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, c
         assert verdict["errors"] == [] and verdict["warnings"][0].endswith("web3, alice")
 
 
+def test_unit_with_a_grant_may_still_use_the_other_account() -> None:
+    grants = {"readers": {"absent": [], "programs": []}, "units": ["Job.service", "web@.service"]}
+    errors = _password.judge_readers(**grants, has_accounts=True, accepted=["Job.service"])["errors"]
+    assert [errors[0].split()[0], errors[1].split()[-1]] == ["web@.service", "sso_unchecked_hosts=Job.service,web@.service"]
+    for has_accounts, accepted in ((True, grants["units"]), (False, [])):
+        assert _password.judge_readers(**grants, has_accounts=has_accounts, accepted=accepted)["errors"] == []
+
+
 def test_every_certificate_may_be_a_hosts_if_the_ca_belongs_to_another_user(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(_directory: str) -> t.NoReturn:
         raise PermissionError
