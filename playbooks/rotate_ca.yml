@@ -1,5 +1,5 @@
 ---
-# ansible-playbook holdfast.sso.rotate_ca -i INVENTORY [-e sso_ca_rotate=now] [-e sso_ca_drop=true]
+# ansible-playbook holdfast.sso.rotate_ca -i INVENTORY [-e sso_ca_rotate=now] [-e sso_ca_programs_trust=true] [-e sso_ca_drop=true]
 # Replaces the environment's CA if it expires in less than sso_ca_renew_days, or at once with sso_ca_rotate=now. Both CAs are trusted until
 # a run with sso_ca_drop=true. After an interruption, run it again to continue. Nothing is restarted.
 - name: Refuse a control node without the environment's files

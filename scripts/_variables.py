@@ -22,7 +22,7 @@ NOT_IN_DEFAULTS = {
     "database_cluster": {"sso_database_cluster", "sso_database_engine", "sso_database_listen", "sso_database_port"},
     "monitoring": {"sso_topology"},
     "pki": {"sso_makes_backup"},
-    "server": {"sso_ca_database_trusts", "sso_ca_drop", "sso_ca_undo", "sso_server_is_gone"},
+    "server": {"sso_ca_database_trusts", "sso_ca_drop", "sso_ca_programs_trust", "sso_ca_undo", "sso_server_is_gone"},
 }
 
 # The specification of one variable.

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import shutil
+import socket
+import ssl
 from typing import Any
 
 import pytest
+from support.administrators import folder_options
 from support.environment import Environment
 from support.report import Report
 from support.waiting import wait_for
@@ -37,6 +41,24 @@ def test_rotation_is_refused_while_a_server_is_down(env: Environment, unrestarte
     env.wait_until_healthy()
     assert "m2 does not answer" in refusal.text
     assert refusal.changed == 0
+
+
+def test_rotation_stops_before_it_locks_out_a_program(env: Environment) -> None:
+    control = env.state / "control"
+    folder = control / "programs/job.example.com"
+    try:
+        env.run_playbook("issue_certificate", "-e", "sso_program=job.example.com", *folder_options(control))
+        refusal = env.run_failing_playbook("rotate_ca", "-e", "sso_ca_rotate=now")
+        assert "unless they trust the new CA: job.example.com" in refusal.text
+        context = ssl.create_default_context(cafile=folder / "ca.pem")
+        context.load_cert_chain(folder / "client.pem", folder / "client.key")
+        for host in env.servers:
+            with socket.create_connection((env.address(host), 7443), timeout=30) as connection:
+                context.wrap_socket(connection, server_hostname=host).close()
+    finally:
+        for directory in (folder, control / "pki/issued/programs"):
+            shutil.rmtree(directory, ignore_errors=True)
+        env.run_playbook("undo_rotate_ca")
 
 
 def test_interrupted_rotation_can_be_undone(env: Environment) -> None:

@@ -109,3 +109,5 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     (kept / "new.pem").write_bytes(env.ssh_bytes("m2", "cat /etc/ssod/tls/server.pem"))
     with pytest.raises(ssl.SSLError, match="KEY_VALUES_MISMATCH"):
         get(env, "/v1/peer/keyring", kept / "new.pem", kept / "server.key")
+    for programs in (folder / "programs", folder / "pki/issued/programs"):  # they would stop the next replacement of the CA
+        shutil.rmtree(programs)

@@ -26,6 +26,12 @@ def program_copy(pki_dir: str, name: str) -> pathlib.Path:
     return pathlib.Path(pki_dir, "issued", "programs", f"{name}.pem")
 
 
+def list_programs(pki_dir: str, program_dir: str) -> list[str]:
+    """Return the names of the people and programs that have a copy of their certificate, or a folder."""
+    copies = (path.stem for path in pathlib.Path(pki_dir, "issued", "programs").glob("*.pem"))
+    return sorted({*copies, *(path.parent.name for path in pathlib.Path(program_dir).glob("*/client.pem"))})
+
+
 def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
     """Return the certificates that were issued to hosts, by the path of their copy."""
     return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}

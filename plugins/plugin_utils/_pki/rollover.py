@@ -9,6 +9,7 @@
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import list_programs
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups, ServerInfos, environment_summary
 
 # For each step, the steps from which it can be reached. The step "" means that there is no rollover.
@@ -33,7 +34,7 @@ class CaRolloverStep:
     """What decides whether a CA's replacement may take the step `to`.
 
     `looks` has each host's result of server_info. `certificate` is the state that each server's certificate must have before the step.
-    `database_trusts` says whether a database that somebody else manages trusts the new CA.
+    `database_trusts` says whether a database that somebody else manages trusts the new CA, and `programs_trust` whether the programs do.
     """
 
     to: str
@@ -43,7 +44,9 @@ class CaRolloverStep:
     source: str = "environment_ca"
     engine: str = "postgresql"
     database_trusts: bool = False
-    new_ca: str = "ca-new.pem"
+    programs_trust: bool = False
+    pki_dir: str = "pki"
+    program_dir: str = "programs"
 
 
 def ca_step_errors(step: CaRolloverStep) -> list[str]:
@@ -54,7 +57,13 @@ def ca_step_errors(step: CaRolloverStep) -> list[str]:
     if step.engine == "external" and not step.database_trusts and step.to == "issue":
         errors.append(
             "the SSO database is run by others, and refuses servers whose CA it does not trust: ask them to trust"
-            f" {step.new_ca} beside the old one, then run this with -e sso_ca_database_trusts=true"
+            f" {step.pki_dir}/ca-new.pem beside the old one, then run this with -e sso_ca_database_trusts=true"
+        )
+    # Only a person knows whether a program's host has got its ca.pem.
+    if step.to == "issue" and not step.programs_trust and (programs := list_programs(step.pki_dir, step.program_dir)):
+        errors.append(
+            f"these programs would refuse the servers unless they trust the new CA: {', '.join(programs)}. For each one that is in use, run"
+            " issue_certificate.yml -e sso_program=NAME, and copy its ca.pem to its host. Then run this with -e sso_ca_programs_trust=true"
         )
     return [*errors, *_unfinished_ca_step_errors(step.groups, step.looks, step.certificate)]
 

@@ -483,6 +483,10 @@ argument_specs:
         description: Whether a database that somebody else manages (C(external)) already trusts the new CA as well as the old one.
         type: bool
         default: false
+      sso_ca_programs_trust:
+        description: Whether the programs that have a certificate from C(issue_certificate.yml) already trust the new CA as well as the old one.
+        type: bool
+        default: false
       sso_ca_undo:
         description: Whether to go back to the old CA. The playbook C(undo_rotate_ca.yml) sets it.
         type: bool

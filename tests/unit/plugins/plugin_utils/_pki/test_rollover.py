@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import itertools
+import pathlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
@@ -74,7 +75,7 @@ def test_a_rollover_needs_the_list_of_servers() -> None:
 
 
 def test_external_database_must_trust_the_new_ca_first() -> None:
-    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, engine="external", new_ca="/pki/ca-new.pem"))
+    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, engine="external", pki_dir="/pki"))
     assert "ask them to trust /pki/ca-new.pem beside the old one" in message
     assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, engine="external", database_trusts=True) == []
     assert ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, engine="external") == []
@@ -82,3 +83,16 @@ def test_external_database_must_trust_the_new_ca_first() -> None:
 
 def test_rollover_of_an_external_ca_is_refused() -> None:
     assert "you manage the CA" in only_error(ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, source="files"))
+
+
+def test_servers_keep_the_old_ca_until_the_programs_trust_the_new_one(tmp_path: pathlib.Path) -> None:
+    """A program's folder may be moved away, and its copy may be missing."""
+    folders = {"pki_dir": f"{tmp_path}/pki", "program_dir": f"{tmp_path}/programs"}
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, **folders) == []
+    for path in map(tmp_path.joinpath, ("pki/issued/programs/alice.example.com.pem", "programs/billing/client.pem", "pki/issued/m1.pem")):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.touch()
+    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, **folders))
+    assert ": alice.example.com, billing. " in message and "issue_certificate.yml" in message
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, programs_trust=True, **folders) == []
+    assert ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, **folders) == []
