@@ -52,8 +52,12 @@ class BackupProtection:
     verify_fields: Mapping[str, str] = field(repr=False)
 
 
-def read_backup_protection(passphrase_file: Path | None, recipients: Sequence[str], reminder: str | None) -> BackupProtection:
-    """Ask for a passphrase if no option gives one and a person is at the terminal."""
+def read_backup_protection(
+    passphrase_file: Path | None, recipients: Sequence[str], reminder: str | None, *, is_in_use: bool = False
+) -> BackupProtection:
+    """Ask for a passphrase if no option gives one and a person is at the terminal. `is_in_use` says that a backup has this
+    passphrase already.
+    """
     if passphrase_file is not None and recipients:
         raise UsageError("a backup is for recipients or has a passphrase, not both", next_step="make two backups")
     extra = {} if reminder is None else {"reminder": reminder}
@@ -67,6 +71,11 @@ def read_backup_protection(passphrase_file: Path | None, recipients: Sequence[st
         return BackupProtection({"recipients": list(recipients), **extra}, {})
     _require_file_or_terminal(passphrase_file)
     passphrase = _read_passphrases(passphrase_file)[0] if passphrase_file else prompt_new_passphrase()
+    if passphrase != passphrase.strip() and not is_in_use:
+        raise UsageError(
+            "the passphrase begins or ends with a blank, which nobody would see in a copy of it; nothing was done",
+            next_step="remove the blank. Backups that were made with the blank still need it",
+        )
     return BackupProtection({"passphrase": passphrase, **extra}, {"passphrase": passphrase})
 
 
@@ -107,7 +116,7 @@ def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
     legacy = legacy_passphrases(content) if include_legacy else []
     try:
         passphrase = decode_single_line(content, f"the passphrase file {file}")
-        if passphrase != passphrase.strip():
+        if include_legacy and passphrase != passphrase.strip():
             warn(f"the passphrase in {file} has a space before or after it, which is part of the passphrase")
         if not include_legacy and (hint := unusual_character_hint(passphrase)):
             warn(f"the passphrase in {file} may be hard to type again{hint}")
