@@ -81,6 +81,7 @@ content:
 """
 
 import os
+import shutil
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
@@ -110,6 +111,8 @@ SPEC: dict[str, t.Any] = {
 def make_key(module: AnsibleModule) -> bytes:
     params = module.params
     output = os.path.join(module.tmpdir, "key.json")
+    if os.path.isfile(params["path"]):
+        shutil.copyfile(params["path"], output)  # ssoctl keeps its key pair if the passphrase is the same
     protection = [f"--recipient={each}" for each in params["recipients"] or ()] or [f"--passphrase-file={params['passphrase_file']}"]
     code, _unused, error = module.run_command([params["ssoctl"], "snapshot", "key", "--output", output, "--backup", params["backup"], *protection])
     if code != 0:

@@ -270,6 +270,35 @@ def test_server_warns_while_its_key_is_from_an_earlier_backup_of_a_playbook(flee
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("is_retired", [False, True])
+def test_standby_that_has_missed_a_backup_makes_snapshots_unless_its_passphrase_is_retired(
+    fleet: FleetFactory, tmp_path: Path, is_retired: bool
+) -> None:
+    servers = fleet("m1", "m2", prepare=with_snapshots())
+    master, standby = servers["m1"], servers["m2"]
+
+    def back_up_as_a_playbook(server: Server, passphrase: str) -> None:
+        made = server.ok("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]})
+        server.ok("POST", "/v1/secret/backup/verify", {"backup": made["backup"], "place": "/backup on the control node"})
+        options = ["--backup", made["about"]["sha256"], "--passphrase-file", private_file(tmp_path / "passphrase", passphrase)]
+        assert ssoctl("snapshot", "key", "--output", server.root / "snapshot-key.json", *options).returncode == 0
+
+    back_up_as_a_playbook(master, PASSPHRASE)
+    private_file(standby.root / "snapshot-key.json", (master.root / "snapshot-key.json").read_text())
+    back_up_as_a_playbook(master, "the next passphrase" if is_retired else PASSPHRASE)
+    create(master)
+    master.stop()
+    standby.ok("POST", "/v1/master/activate", {})
+    if is_retired:
+        refusal = str(standby.refused("POST", "/v1/snapshots", {}))
+        assert ("retired passphrase" in refusal, "site.yml" in refusal) == (True, True)
+        abouts = [json.loads(file.read_bytes().split(b"\n")[1]) for file in (standby.root / "snapshots").glob("*.snapshot")]
+        assert "m2" not in [about["made_by"] for about in abouts]
+        back_up_as_a_playbook(standby, "the next passphrase")
+    assert (standby.root / "snapshots" / create(standby)[0]).is_file()
+
+
+@pytest.mark.slow
 def test_destroy_is_saved_although_it_is_not_announced(fleet: FleetFactory, tmp_path: Path) -> None:
     master = fleet("m1", prepare=with_snapshots("interval = 1"))["m1"]
     set_password(master, "leaked")

@@ -112,6 +112,7 @@ class CreateKey(msgspec.Struct, frozen=True, tag=True):
     backup: str | None
     passphrase: str | None = None
     recipients: list[str] = []
+    present_file: str | None = None
 
 
 class Fetch(msgspec.Struct, frozen=True, tag=True):

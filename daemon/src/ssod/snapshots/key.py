@@ -1,6 +1,7 @@
 """The key file says for whom snapshots are encrypted. With it, a server can write a snapshot, but cannot open one."""
 
 import asyncio
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -8,7 +9,7 @@ import msgspec
 import pyrage
 
 from ssod.core.crypto.shares import combine_shares
-from ssod.errors import MSGSPEC_DECODE_ERRORS, InvalidValue, SnapshotFailed, WrongPassphrase
+from ssod.errors import MSGSPEC_DECODE_ERRORS, InvalidValue, SnapshotFailed, SsodError, WrongPassphrase
 from ssod.secret.backup import BackupDecryptionKey, decrypt_with_age, encrypt_with_age
 from ssod.snapshots.file import About
 
@@ -22,13 +23,19 @@ class SnapshotKey(msgspec.Struct, frozen=True):
     backup: str | None = None
 
 
-def create_key(passphrase: str | None, recipients: list[str], backup: str | None) -> SnapshotKey:
+def create_key(passphrase: str | None, recipients: list[str], backup: str | None, present_file: str | None = None) -> SnapshotKey:
     """age allows no passphrase beside a recipient, and a server must not keep the passphrase. So for a passphrase, make a key pair.
+    Keep the pair of `present_file` if the passphrase opens it, so that a server can tell whether the passphrase has changed.
     Raises InvalidValue.
     """
     if passphrase is None:
         parse_recipients(recipients)
         return SnapshotKey("holdfast snapshot key 1", recipients, None, backup)
+    with suppress(SsodError, pyrage.IdentityError):
+        if present_file is not None and (kept := read_key_file(Path(present_file)).identity) is not None:
+            text = asyncio.run(decrypt_with_age(kept, BackupDecryptionKey(passphrase)))
+            identity = pyrage.x25519.Identity.from_str(text.decode(errors="replace").strip())
+            return SnapshotKey("holdfast snapshot key 1", [str(identity.to_public())], kept, backup)
     identity = pyrage.x25519.Identity.generate()
     text = f"{identity}\n".encode()
     encrypted, _unused = asyncio.run(encrypt_with_age(text, passphrase, []))

@@ -22,7 +22,7 @@ from ssod.schemas.snapshots import (
     describe_overdue,
     describe_places,
 )
-from ssod.snapshots.key_label import read_backup_label
+from ssod.snapshots.key_label import read_key_label
 from ssod.snapshots.repository import MICROSECONDS, PlaceState, SnapshotRepository, earliest
 
 
@@ -68,8 +68,8 @@ class SnapshotMonitor(ServiceBase):
     async def check_key(self) -> None:
         """A standby that was off while the passphrase changed still has the key for the old one."""
         if self._config is not None and self._node.settings.may_become_master:
-            backup = await self._disk_executor(read_backup_label, Path(self._config.key_file))
-            is_old = backup is not None and await self._executor(self._repository.has_later_backup, backup)
+            label = await self._disk_executor(read_key_label, Path(self._config.key_file))
+            is_old = label is not None and await self._executor(self._repository.has_later_backup, label.backup)
             self._node.view.set_snapshot_key_problem(OLD_SNAPSHOT_KEY_WARNING if is_old else None)
 
     def to_database_time(self, monotonic: float) -> int:

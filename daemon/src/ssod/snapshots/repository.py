@@ -21,6 +21,8 @@ MICROSECONDS = 1_000_000
 Microseconds = Annotated[int, msgspec.Meta(ge=0, lt=1 << 57)]  # Python can print these dates
 # The table has no column for `removal_error`, so it gets a row of its own. Older versions skip this kind. No place has such a name.
 _REMOVAL_KIND, _REMOVAL_PREFIX = "removal", "#removal "
+# The row with the fingerprint of the newest key. It is no note, because older versions take an unknown note for a mark.
+_KEY_KIND, _KEY_NAME = "key", "#key"
 
 
 class PlaceState(NamedTuple):
@@ -76,6 +78,17 @@ class SnapshotRepository(Repository):
         newest = self._database.fetch_all(select(backup.sha256).where(relevant).order_by(backup.verified_at.desc()).limit(1))
         return any(row.sha256 != sha256 for row in newest)
 
+    def read_key_fingerprint(self) -> str | None:
+        rows = self._database.fetch_all(select(t.snapshot_place.c.error).where(t.snapshot_place.c.name == _KEY_NAME))
+        return rows[0].error if rows else None
+
+    def store_key_fingerprint(self, server: str, epoch: int, fingerprint: str) -> None:
+        """Raises StaleEpoch."""
+        with self._database.transaction() as connection:
+            require_master_of_epoch(read_environment(connection), server, epoch)
+            connection.execute(delete(t.snapshot_place).filter_by(name=_KEY_NAME))
+            connection.execute(insert(t.snapshot_place).values(name=_KEY_NAME, kind=_KEY_KIND, error=fingerprint))
+
     def count_rows(self) -> dict[str, int]:
         """The number of rows in the tables with entries and values."""
         tables = (t.application, t.config, t.config_value, t.mapping, t.mapping_value)
@@ -97,7 +110,7 @@ class SnapshotRepository(Repository):
         """Raises StaleEpoch."""
         with self._database.transaction() as connection:
             require_master_of_epoch(read_environment(connection), server, epoch)
-            connection.execute(delete(t.snapshot_place).where(t.snapshot_place.c.kind != NOTE_KIND))
+            connection.execute(delete(t.snapshot_place).where(t.snapshot_place.c.kind.not_in([NOTE_KIND, _KEY_KIND])))
             connection.execute(insert(t.snapshot_place), [row for state in states for row in _to_rows(state)])
 
 

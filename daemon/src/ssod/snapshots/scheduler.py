@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+from pathlib import Path
 from typing import cast
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
@@ -16,6 +17,7 @@ from ssod.errors import SnapshotFailed, SsodError
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.snapshots.copier import SNAPSHOT_BACKOFF, Copier, describe_failure
 from ssod.snapshots.jobs import MAX_SILENCE_LIMIT, MIN_SILENCE_LIMIT, Copied, Made, Make, Unfit
+from ssod.snapshots.key_label import read_key_label
 from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.snapshots.repository import PlaceState, SnapshotRepository
 from ssod.snapshots.targets import find_targets, own_directory, place_kind
@@ -232,6 +234,21 @@ class SnapshotScheduler(ServiceBase):
         self._checkpoint, self._unstored = checkpoint, (checkpoint, seen_marks)
         self._highest_counter = max(self._highest_counter, checkpoint.counter)
 
+    async def _require_usable_key(self) -> None:
+        """Refuse a key that a later backup has replaced by another one. Record the key of the newest backup for the next master."""
+        path = Path(self._settings.key_file)
+        try:
+            await self._context.disk_executor(os.stat, path)
+        except OSError as error:
+            raise SnapshotFailed(f"{path} cannot be read: {error.strerror}", next_step="run site.yml") from None
+        label = await self._context.disk_executor(read_key_label, path)
+        if label is None or (recorded := await self._executor(self._repository.read_key_fingerprint)) == label.fingerprint:
+            return
+        if not await self._executor(self._repository.has_later_backup, label.backup):
+            await self._executor(self._repository.store_key_fingerprint, self._node.state.server, self.epoch, label.fingerprint)
+        elif recorded is not None:
+            raise SnapshotFailed(f"{path} is for a retired passphrase or recipient", next_step="run site.yml")
+
     async def _prepare_job(self, *, accepts_loss: bool) -> Make:
         node, config = self._node, self._config
         if self._is_stopped:
@@ -239,10 +256,10 @@ class SnapshotScheduler(ServiceBase):
         keyring = node.keyring_for_decryption()
         node.view.lost_changes.raise_if_repair_needed(keyring)
         try:
-            await self._context.disk_executor(os.stat, self._settings.key_file)
-        except OSError as error:
+            await self._require_usable_key()
+        except SnapshotFailed:
             self._backoff = SNAPSHOT_BACKOFF  # this check is cheap, and a playbook may be about to write the file
-            raise SnapshotFailed(f"{self._settings.key_file} cannot be read: {error.strerror}", next_step="run site.yml") from None
+            raise
         audit_barrier.begin_audit_tracking()
         self._authorizer.authorize(_SYSTEM_CALL, NO_ROLE_REQUIRED, audit=("make snapshot", "", keyring.current.id.hex()))
         await audit_barrier.wait_for_audit_lines()

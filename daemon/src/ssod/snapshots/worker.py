@@ -67,7 +67,7 @@ def run_job(job: jobs.Job) -> object:  # noqa: PLR0911  one for each job
         case jobs.ListFiles(target):
             return (StandbyClient(target) if isinstance(target, jobs.Standby) else _open_place(target)).list_files()
         case jobs.CreateKey():
-            return create_key(job.passphrase, job.recipients, job.backup)
+            return create_key(job.passphrase, job.recipients, job.backup, job.present_file)
         case jobs.Fetch():
             return fetch_snapshot(job)
         case jobs.Find():

@@ -52,6 +52,17 @@ def test_neither_the_passphrase_nor_the_key_is_left_or_shown(tmp_path: pathlib.P
 
 
 @pytest.mark.slow
+def test_the_key_pair_changes_only_with_the_passphrase(tmp_path: pathlib.Path) -> None:
+    master, passphrase, recipients = Server(tmp_path), tmp_path / "passphrase", []
+    for backup, text in ((BACKUP, "the first passphrase"), (NEWER_BACKUP, "the first passphrase"), (BACKUP, "one that ends with a blank ")):
+        passphrase.touch(0o600)
+        passphrase.write_text(text)
+        assert master.run(backup=backup, passphrase_file=str(passphrase)).changed
+        recipients.append(json.loads(master.key.read_text())["recipients"])
+    assert recipients[0] == recipients[1] != recipients[2]
+
+
+@pytest.mark.slow
 def test_a_failure_keeps_the_old_key(tmp_path: pathlib.Path) -> None:
     master = Server(tmp_path)
     master.key.write_text(json.dumps({"backup": BACKUP}))

@@ -116,8 +116,9 @@ def create_key(
 ) -> None:
     """Write the file that says for whom snapshots are encrypted. It does not open them. The playbooks run this for you."""
     check_output_path(output)
-    protection = read_backup_protection(passphrase_file, recipients or [], None)
-    key = _run_job("CreateKey", {"backup": backup, **protection.create_fields}, dict[str, object])
+    protection = read_backup_protection(passphrase_file, recipients or [], None, is_in_use=True)
+    present_file = str(output.absolute()) if output.is_file() else None
+    key = _run_job("CreateKey", {"backup": backup, "present_file": present_file, **protection.create_fields}, dict[str, object])
     write_private_file(output, msgspec.json.encode(key) + b"\n")
     if as_json:
         print_indented_json(msgspec.json.encode({"file": str(output), "backup": backup}))
