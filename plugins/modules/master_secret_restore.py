@@ -59,9 +59,9 @@ options:
     elements: path
   keep_prunes:
     description:
-      - If V(true), a pruned secret comes back only if the database needs it. By default, a restore cancels the prune of each secret in the backup.
+      - By default, a pruned secret comes back only if the database needs it. V(false) cancels the prune of each secret in the backup.
     type: bool
-    default: false
+    default: true
     version_added: 0.4.0
 seealso:
   - module: holdfast.sso.master_secret_backup
@@ -97,9 +97,14 @@ restored:
       description: The key id of the current secret.
       type: str
     key_ids:
-      description: Every key id in the backup.
+      description: The key ids in the backup, except those that stay pruned.
       type: list
       elements: str
+    left_out_key_ids:
+      description: The key ids in the backup that stay pruned.
+      type: list
+      elements: str
+      version_added: 0.6.0
 """
 
 import os
@@ -108,12 +113,13 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 
-SPEC: dict[str, t.Any] = {**BACKUP_SPEC, "keep_prunes": {"type": "bool", "default": False}}
+SPEC: dict[str, t.Any] = {**BACKUP_SPEC, "keep_prunes": {"type": "bool", "default": True}}
 
 
 def plan_secret_restore(response: t.Mapping[str, t.Any], path: str) -> ChangePlan:
     """Use the daemon's answer, because only the daemon knows which keys the database needs."""
     restored: Fields = {"path": path, "current_key_id": response["current_key_id"], "key_ids": sorted(response["key_ids"])}
+    restored["left_out_key_ids"] = response.get("left_out_key_ids", [])  # ssod 0.5.0 does not name them
     return ChangePlan(changed=response["changed"], predicted=restored)
 
 

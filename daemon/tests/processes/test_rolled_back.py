@@ -10,6 +10,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import pytest
 from postgres import Postgres
@@ -54,8 +55,9 @@ def rotate(fleet: Fleet) -> tuple[str, bytes]:
     return new, back_up(master)
 
 
-def restore(server: Server, backup: bytes) -> None:
-    server.ok("POST", "/v1/secret/restore", {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY)})
+def restore(server: Server, backup: bytes, **options: bool) -> Any:
+    body = {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY), **options}
+    return server.ok("POST", "/v1/secret/restore", body)
 
 
 def reported_losses(server: Server) -> list[str]:
@@ -123,21 +125,24 @@ def test_backup_that_is_newer_than_everything_else_brings_its_rotation_back(
     assert (m1.status()["key_id"], m1.status()["can_encrypt"]) == (new, True)
 
 
-def test_restore_on_a_standby_undoes_a_prune_everywhere(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
+def test_restore_on_a_standby_undoes_a_prune_on_request(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
     servers = fleet("m1", "m2", "s1", url=postgres.url())
     m1, m2, s1 = servers.servers
     kept_by_a_program = s1.encrypt(b"old")
     new, _ = rotate(servers)
     m1.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})
     wait_for(lambda: all(each.status()["held_key_ids"] == [new] for each in servers.servers), "every server has dropped it")
-    restore(m2, servers.backup)
+    body = {"backup": base64.b64encode(servers.backup).decode(), "identity": str(IDENTITY)}
+    assert "--undo-prunes" in str(m2.refused("POST", "/v1/secret/restore", body))
+    assert m2.status()["held_key_ids"] == [new]
+    restore(m2, servers.backup, keep_prunes=False)
     wait_for(lambda: all(len(each.status()["held_key_ids"]) == 2 for each in servers.servers), "every server has it again")
     assert s1.decrypt(kept_by_a_program) == b"old"
     assert [(each.status()["key_id"], reported_losses(each)) for each in servers.servers] == [(new, [])] * 3
 
 
 @pytest.mark.parametrize("has_missed_it", [False, True])
-def test_restore_for_a_promotion_keeps_a_prune(fleet: Callable[..., Fleet], has_missed_it: bool) -> None:
+def test_restore_keeps_a_prune_and_names_the_secret(fleet: Callable[..., Fleet], has_missed_it: bool) -> None:
     servers = fleet("m1", "m2")
     m1, m2 = servers.servers
     new, backup = rotate(servers)
@@ -150,12 +155,11 @@ def test_restore_for_a_promotion_keeps_a_prune(fleet: Callable[..., Fleet], has_
     if has_missed_it:
         (m2.root / "ledger.json").write_bytes(ledger)
     m2.start()
-    m2.ok(
-        "POST", "/v1/secret/restore", {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY), "keep_prunes": True}
-    )
+    restored = restore(m2, backup)
     m2.ok("POST", "/v1/master/activate", {})
     secret = m2.ok("GET", "/v1/secret")
     assert (secret["held_key_ids"], len(secret["pruned_key_ids"])) == ([new], 1)
+    assert (restored["key_ids"], restored["left_out_key_ids"]) == ([new], secret["pruned_key_ids"])
 
 
 @pytest.mark.slow

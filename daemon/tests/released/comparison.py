@@ -26,6 +26,8 @@ WITHDRAWN = {
     "PUT /v1/applications/{}: body.fields[].masked defaults to False: is gone": "a missing key unmasked a password",
     "POST /v1/applications/{}/mappings/load: body.mappings[].position defaults to 0: is gone": "a missing key gave another account",
     "PUT /v1/applications/{}/mappings/{}: body.position defaults to 0: is gone": "a missing key gave another account",
+    "POST /v1/secret/restore: body.keep_prunes defaults to False: is gone": "a restore brought a stolen secret back",
+    "module master_secret_restore: keep_prunes defaults to False: is gone": "a restore brought a stolen secret back",
     "ssod.toml: check_rights defaults to False: is gone": "one SQL INSERT made anybody an administrator",
 }
 

@@ -45,6 +45,7 @@ def test_half_done_rotation_needs_attention(env: Environment) -> None:
 
 def test_promotion_keeps_a_prune_and_fails_while_a_running_server_is_cut_off(env: Environment) -> None:
     env.ssh("m1", "ssoctl secret prune --days 0 --keep 0 --yes")
+    assert "because they are pruned" in env.run_playbook("restore_secret", "-e", "sso_restore_host=m1").text
     (key_id,) = env.server("m1")["held_key_ids"]
     systemctl(env, "stop", "m1")
     blackhole(env, "m2", ["s1"])

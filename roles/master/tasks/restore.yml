@@ -25,4 +25,11 @@
   ansible.builtin.import_tasks: restore/on_host.yml
   vars:
     _sso_restore_to: "{{ sso_restore_host }}"
-    _sso_undoes_prunes: true
+
+- name: Name the secrets that stay pruned
+  holdfast.sso._report:
+    msg: >-
+      the restore leaves out these secrets of the backup, because they are pruned: {{ __sso_restored.restored.left_out_key_ids | join(', ') }}.
+      To undo a prune, see docs/operations/rotation.md
+  run_once: true
+  when: __sso_restored.restored.left_out_key_ids | default([]) is truthy

@@ -17,7 +17,6 @@ _sso_secret_lifetime: 180
 _sso_only_checks_backup: false
 _sso_is_restore_optional: false
 _sso_makes_snapshot_key: false
-_sso_undoes_prunes: false
 
 # A promotion. The candidate is the server that is to become the master.
 _sso_candidate: "{{ sso_new_master | default('', true) }}"

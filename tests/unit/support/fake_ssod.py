@@ -326,7 +326,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         changed = not set(contents["key_ids"]) <= set(self.state["held"])
         if changed and not body["dry_run"]:
             self.state["held"] = list(contents["key_ids"])
-        return {"changed": changed, "current_key_id": contents["key_ids"][-1], "key_ids": contents["key_ids"]}
+        return {"changed": changed, "current_key_id": contents["key_ids"][-1], "key_ids": contents["key_ids"], "left_out_key_ids": []}
 
     def distribute(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
         names = body["servers"] or list(self.state["servers"])

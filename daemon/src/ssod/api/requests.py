@@ -238,7 +238,7 @@ class VerifyBody(CompareBody, kw_only=True):
 
 class RestoreBody(CompareBody, kw_only=True):
     dry_run: bool = False
-    keep_prunes: bool = False
+    keep_prunes: bool = True
 
 
 ServerNames = Annotated[list[Name], msgspec.Meta(max_length=limits.MAX_NAMED_SERVERS)]

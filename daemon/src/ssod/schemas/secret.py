@@ -74,9 +74,12 @@ class BackupCompared(ApiAnswer, frozen=True, kw_only=True):
 
 
 class Restored(ApiAnswer, frozen=True, kw_only=True):
+    """`left_out_key_ids` are the secrets of the backup that stay pruned. `key_ids` are the others."""
+
     changed: bool
     current_key_id: KeyId
     key_ids: list[KeyId]
+    left_out_key_ids: list[KeyId] = []
 
 
 class Distributed(ApiAnswer, frozen=True, kw_only=True):

@@ -133,11 +133,14 @@ class SecretRoutes(ServiceBase, RouteGroup):
         problems=(RestoreRefused, *BAD_BACKUP_ERRORS),
     )
     async def restore(self, request: Request, body: RestoreBody) -> schemas.Restored:
-        changed, keyring = await self._secret.restore(
+        changed, keyring, left_out = await self._secret.restore(
             request.call, body.backup, _backup_key_from_body(body), dry_run=body.dry_run, keep_prunes=body.keep_prunes
         )
         return schemas.Restored(
-            changed=changed, current_key_id=keyring.current.id.hex(), key_ids=sorted(key.hex() for key in keyring.keys)
+            changed=changed,
+            current_key_id=keyring.current.id.hex(),
+            key_ids=sorted(key.hex() for key in keyring.keys.keys() - left_out),
+            left_out_key_ids=sorted(key.hex() for key in left_out),
         )
 
     @route(

@@ -201,10 +201,10 @@ class SecretService(ServiceBase):
         return BackupComparison(keyring, digest, recorded, reasons)
 
     async def restore(
-        self, call: Call, content: bytes, opener: BackupDecryptionKey, *, dry_run: bool, keep_prunes: bool = False
-    ) -> tuple[bool, Keyring]:
-        """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, and the
-        keyring. With `keep_prunes`, a pruned secret comes back only if the database needs it.
+        self, call: Call, content: bytes, opener: BackupDecryptionKey, *, dry_run: bool, keep_prunes: bool = True
+    ) -> tuple[bool, Keyring, frozenset[bytes]]:
+        """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, the
+        keyring, and its secrets that stay pruned. With `keep_prunes`, a pruned secret comes back only if the database needs it.
 
         If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
         """
@@ -230,29 +230,27 @@ class SecretService(ServiceBase):
             keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired_key_ids}
         )
         keyring, own_keyring = with_database_current_key(keyring, environment), self._node.keyring
-        if keep_prunes:
-            keyring = without_pruned_secrets(keyring, self._node.ledger, environment.canaries)
-        new = keyring.keys.keys() - (own_keyring.keys.keys() if own_keyring is not None else set())
-        merged = with_database_current_key(keyring.with_secrets_of(own_keyring), environment)
-        # A pruned secret signs nothing, even if the server still has it. The restore cancels the prune.
-        changed = bool(new or self._node.ledger.pruned_key_ids.intersection(keyring.keys))
+        # The secrets whose prune the restore cancels. A pruned secret signs nothing, even if the server still has it.
+        restored = keyring.keys.keys() & environment.canaries.keys() if keep_prunes else set(keyring.keys)
+        others, pruned = keyring.keys.keys() - restored, self._node.ledger.pruned_key_ids
+        left_out = pruned & others
+        new = keyring.keys.keys() - left_out - (own_keyring.keys.keys() if own_keyring is not None else set())
+        merged = with_database_current_key(keyring.with_secrets_of(own_keyring), environment).without_secrets(left_out)
+        changed = bool(new or pruned & restored)
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        recovered = (new & self._node.view.lost_changes.needed) | self._node.ledger.pruned_key_ids.intersection(keyring.keys)
-        if missing_secrets := _describe_missing_secrets(
-            merged if recovered else keyring, environment, self._node.ledger.pruned_key_ids
-        ):
+        recovered = (new & self._node.view.lost_changes.needed) | (pruned & restored)
+        if missing_secrets := _describe_missing_secrets(merged if recovered else keyring, environment, pruned):
+            undo = ". To bring back its pruned secrets, use `ssoctl secret restore --undo-prunes`" if left_out else ""
             raise BackupTooOld(
                 f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
-                next_step="restore a newer backup",
+                next_step=f"restore a newer backup{undo}",
                 conditions=missing_secrets,
             )
         if changed and not dry_run:
-            # A server without a keyring may not know of a prune yet.
-            restored = keyring.keys.keys() & environment.canaries.keys() if keep_prunes else keyring.keys.keys()
             await self._adopt_restored_keyring(
                 merged.with_epoch(environment.epoch).with_backed_up_flag(environment.backup is not None), restored, rotation
             )
-        return changed, keyring
+        return changed, keyring, self._node.ledger.pruned_key_ids & others  # without a keyring, it may not have known of a prune
 
     async def _adopt_restored_keyring(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
         """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""

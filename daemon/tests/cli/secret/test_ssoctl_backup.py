@@ -192,9 +192,16 @@ def test_backup_refuses_a_passphrase_file_that_is_not_one_line_of_text(
     assert master.requests == []
 
 
-def test_backup_keeps_spaces_around_the_passphrase(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path) -> None:
-    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", "-", stdin=b" a b \r\n").code == 0
-    assert master.requests[1].body == {"passphrase": " a b "}
+@pytest.mark.parametrize("passphrase", ["a b ", " a b", "a b\t"])
+def test_blank_around_a_passphrase_makes_no_backup_but_opens_one(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: str
+) -> None:
+    line = f"{passphrase}\r\n".encode()
+    refused = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", "-", stdin=line)
+    assert (refused.code, "a blank" in refused.err, master.requests) == (2, True, [])
+    output_dir.write_bytes(BACKUP)
+    assert ssoctl("secret", "restore", output_dir, "--passphrase-file", "-", "--yes", stdin=line).code == 0
+    assert master.requests[0].body["passphrase"] == passphrase
 
 
 @pytest.mark.parametrize(("character", "name"), [("\u00a0", "NO-BREAK SPACE"), ("\u200e", "LEFT-TO-RIGHT MARK")])
@@ -233,8 +240,19 @@ def test_restore_sends_the_file_and_shows_the_reminder(
     result = ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes")
     assert result.code == 0
     assert "reminder: the usual" in result.out and "is restored" in result.out
-    expected = {"backup": base64.b64encode(BACKUP).decode(), "dry_run": False, "passphrase": PASSPHRASE}
+    expected = {"backup": base64.b64encode(BACKUP).decode(), "dry_run": False, "keep_prunes": True, "passphrase": PASSPHRASE}
     assert master.requests[0].body == expected
+
+
+def test_restore_names_the_pruned_secrets_and_brings_them_back_on_request(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    output_dir.write_bytes(BACKUP)
+    master.answers["POST /v1/secret/restore"] = RESTORED | {"left_out_key_ids": ["ab" * 16]}
+    command = ["secret", "restore", str(output_dir), "--passphrase-file", str(passphrase), "--yes"]
+    assert f"left out: {'ab' * 16}" in ssoctl(*command).out
+    assert ssoctl(*command, "--undo-prunes").code == 0
+    assert [request.body["keep_prunes"] for request in master.requests] == [True, False]
 
 
 def test_reminder_is_shown_after_it_was_edited_in_windows(

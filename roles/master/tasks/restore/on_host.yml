@@ -35,9 +35,7 @@
       when: _sso_only_checks_backup
 
     - name: Restore the master secret, after a check that the database needs this one
-      holdfast.sso.master_secret_restore:
-        <<: *backup
-        keep_prunes: "{{ not _sso_undoes_prunes }}"
+      holdfast.sso.master_secret_restore: *backup
       become: true
       register: __sso_restored
       failed_when: false  # as above

@@ -146,5 +146,5 @@ def test_key_stays_on_the_host_even_if_an_error_quotes_it(rig: Rig, ssod: FakeSs
 def test_refused_restore_is_not_repeated_without_keep_prunes(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """A second request would bring the pruned secrets back."""
     ssod.overrides["POST /v1/secret/restore"] = lambda _target, body: Problem(400, "malformed-request") if body.get("keep_prunes") else None
-    assert rig.run("master_secret_restore", **options, keep_prunes=True)["problem"] == "malformed-request"
-    assert rig.run("master_secret_restore", **options).changed
+    assert rig.run("master_secret_restore", **options)["problem"] == "malformed-request"
+    assert rig.run("master_secret_restore", **options, keep_prunes=False).changed

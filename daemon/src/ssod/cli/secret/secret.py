@@ -96,6 +96,9 @@ def restore(  # noqa: PLR0913  the parameters are the flags
     passphrase_file: PassphraseFile = None,
     identity_file: IdentityFile = None,
     share_files: ShareFiles = None,
+    undo_prunes: Annotated[
+        bool, typer.Option("--undo-prunes", help="Also bring back the pruned secrets that the database does not need.")
+    ] = False,
     dry_run: DryRun = False,
     yes: Yes = False,
     as_json: AsJson = False,
@@ -108,7 +111,7 @@ def restore(  # noqa: PLR0913  the parameters are the flags
     if not dry_run:
         confirm(f"restore the keyring of this server from {file}", yes=yes)
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
-    body: dict[str, object] = {"backup": base64.b64encode(data).decode(), "dry_run": dry_run}
+    body: dict[str, object] = {"backup": base64.b64encode(data).decode(), "dry_run": dry_run, "keep_prunes": not undo_prunes}
     client = get_session(context).client
     path = api_path("secret", "restore")
     step = ChangeStep(f"the keyring was restored from {file}", SHOW_KEYRING_COMMAND)
@@ -128,3 +131,5 @@ def restore(  # noqa: PLR0913  the parameters are the flags
     else:
         echo(f"this server already has all of these secrets: the backup has key id {restored.current_key_id}")
     echo(f"  key ids:  {', '.join(restored.key_ids)}")
+    if restored.left_out_key_ids:
+        echo(f"  left out: {', '.join(restored.left_out_key_ids)} (pruned; --undo-prunes brings them back)")
