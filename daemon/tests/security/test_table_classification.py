@@ -32,7 +32,7 @@ TABLES_WITHOUT_ACCESS = {
     "master_key": "it has no secret, and a server takes no secret from it",
     "next_key": "it has no secret, and a server takes no secret from it",
     "backup": "a false record allows encryption without a backup, but nobody can decrypt more",
-    "snapshot_place": "it is only shown; the master takes its places and recipients from its own files",
+    "snapshot_place": "it can at most stop snapshots; the master takes its places and recipients from its own files",
     "told_event": "it only decides which notifications are sent",
     "takeover": MASTERSHIP,
     "takeover_pause": MASTERSHIP,
