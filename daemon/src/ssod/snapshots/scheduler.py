@@ -234,7 +234,7 @@ class SnapshotScheduler(ServiceBase):
         self._checkpoint, self._unstored = checkpoint, (checkpoint, seen_marks)
         self._highest_counter = max(self._highest_counter, checkpoint.counter)
 
-    async def _require_usable_key(self) -> None:
+    async def require_usable_key(self) -> None:
         """Refuse a key that a later backup has replaced by another one. Record the key of the newest backup for the next master."""
         path = Path(self._settings.key_file)
         try:
@@ -245,7 +245,8 @@ class SnapshotScheduler(ServiceBase):
         if label is None or (recorded := await self._executor(self._repository.read_key_fingerprint)) == label.fingerprint:
             return
         if not await self._executor(self._repository.has_later_backup, label.backup):
-            await self._executor(self._repository.store_key_fingerprint, self._node.state.server, self.epoch, label.fingerprint)
+            async with self._storing:
+                await self._executor(self._repository.store_key_fingerprint, self._node.state.server, self.epoch, label.fingerprint)
         elif recorded is not None:
             raise SnapshotFailed(f"{path} is for a retired passphrase or recipient", next_step="run site.yml")
 
@@ -256,7 +257,7 @@ class SnapshotScheduler(ServiceBase):
         keyring = node.keyring_for_decryption()
         node.view.lost_changes.raise_if_repair_needed(keyring)
         try:
-            await self._require_usable_key()
+            await self.require_usable_key()
         except SnapshotFailed:
             self._backoff = SNAPSHOT_BACKOFF  # this check is cheap, and a playbook may be about to write the file
             raise

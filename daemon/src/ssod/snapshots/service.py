@@ -87,6 +87,8 @@ class SnapshotService(ServiceBase):
             # The change feed does not report these changes. They include each step of a rotation.
             state = (environment.keys, environment.backup, environment.next_key, environment.roster, self._rotation.phase)
             if (state, key_written_at) != self._environment_state:
+                with suppress(SnapshotFailed):  # this records a new key at once. The next snapshot reports a refusal
+                    await self._scheduler.require_usable_key()
                 self._environment_state = state, key_written_at
                 self._scheduler.note_change(is_urgent=True)
             await self._scheduler.step()
