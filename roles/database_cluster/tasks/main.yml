@@ -61,20 +61,8 @@
     - name: Run all members with the present configuration
       ansible.builtin.import_tasks: run.yml
 
-    # Not earlier: a monitor of the previous agent may still have called these.
-    - name: Install the command for the loss of one of two members
-      ansible.builtin.copy:
-        src: sso-database-pair
-        dest: "{{ _sso_database_tools }}/"
-        owner: root
-        group: root
-        mode: "0755"
-
-    - name: Remove the programs that our tool has replaced
-      ansible.builtin.file:
-        path: "{{ _sso_database_tools }}/{{ item }}"
-        state: absent
-      loop: [sso-database-rejoin, sso-database-settings]
+    - name: Complete the change to the present agent
+      ansible.builtin.import_tasks: complete_agent.yml
 
     - name: Make the SSO database
       ansible.builtin.include_tasks: sso_database.yml

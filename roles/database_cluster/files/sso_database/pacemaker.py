@@ -60,12 +60,8 @@ class Pacemaker:
 
     def set_score(self, score: Score) -> None:
         """Send only a changed score, because Pacemaker then plans anew."""
-        present = self.attribute(SCORE, self.name)
-        if present == str(score.value):
-            return
-        _run("attrd_updater", "--name", SCORE, f"--update-both={score.value}", "--delay", FULL_DISK_DELAY if score is Score.FULL_DISK else "0")
-        if not present:  # a score in the cluster's configuration, as other agents store it, would count after each reboot
-            _run("crm_attribute", "--name", SCORE, "--node", self.name, "--lifetime", "forever", "--delete")
+        if self.attribute(SCORE, self.name) != str(score.value):
+            _run("attrd_updater", "--name", SCORE, f"--update-both={score.value}", "--delay", FULL_DISK_DELAY if score is Score.FULL_DISK else "0")
 
     def has_primary(self) -> bool:
         return self.status().find(f"{INSTANCES}[@role='Promoted']") is not None
