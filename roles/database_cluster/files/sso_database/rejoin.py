@@ -98,7 +98,7 @@ def _clone(members: Members, primary: Primary, *, keeps_old: bool) -> None:
         arguments = [f"--pgdata={new}", "--wal-method=stream", "--checkpoint=fast", "--no-password"]
         postgres.run("pg_basebackup", *arguments, f"--dbname={members.conninfo(primary.name)}", limit=None)
         (new / "standby.signal").touch()
-        _put_in_place(postgres, new, old)
+        _put_in_place(postgres, new, old, keeps_old=keeps_old)
     finally:
         shutil.rmtree(new, ignore_errors=True)
     if keeps_old and old.exists():
@@ -107,13 +107,15 @@ def _clone(members: Members, primary: Primary, *, keeps_old: bool) -> None:
     shutil.rmtree(old, ignore_errors=True)
 
 
-def _put_in_place(postgres: Postgres, new: Path, old: Path) -> None:
+def _put_in_place(postgres: Postgres, new: Path, old: Path, *, keeps_old: bool) -> None:
     try:
         with contextlib.suppress(FileNotFoundError):
             postgres.data.rename(old)
         new.rename(postgres.data)
     except OSError:  # a mount point cannot be renamed, so replace its content
         write_durably(postgres.broken_marker, "")
+        if keeps_old:
+            shutil.copytree(postgres.data, old, symlinks=True)
         for child in postgres.data.iterdir():
             shutil.rmtree(child) if child.is_dir() and not child.is_symlink() else child.unlink()
         for child in new.iterdir():
