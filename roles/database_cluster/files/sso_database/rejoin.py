@@ -2,7 +2,6 @@
 
 import contextlib
 import fcntl
-import os
 import shutil
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
@@ -13,7 +12,7 @@ from .election import State
 from .errors import Failure, NeedsNewCopy
 from .members import Members
 from .postgres import Postgres
-from .system import remove_durably, write_durably
+from .system import remove_durably, run, write_durably
 
 
 def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
@@ -73,18 +72,24 @@ def _lock(postgres: Postgres) -> Iterator[None]:
         yield
 
 
+def _sync(data: Path) -> None:
+    """PostgreSQL's programs would sync each file on its own, which takes many seconds on a busy disk."""
+    run("sync", "--file-system", *map(str, [data, data / "pg_wal", *data.glob("pg_tblspc/*")]), limit=None)
+
+
 def _rewind(members: Members, primary: Primary) -> None:
     """Remove what the primary never had. If this is interrupted, only a new copy helps."""
     postgres = members.postgres
     (postgres.data / "standby.signal").unlink(missing_ok=True)  # pg_rewind first recovers a crashed copy, which fails with this file
     write_durably(postgres.broken_marker, "")
-    arguments = [f"--target-pgdata={postgres.data}", f"--config-file={postgres.configuration}/postgresql.conf"]
+    arguments = [f"--target-pgdata={postgres.data}", f"--config-file={postgres.configuration}/postgresql.conf", "--no-sync"]
     try:
         postgres.run("pg_rewind", *arguments, f"--source-server={members.conninfo(primary.name)}", limit=None)
     except Failure as error:
         if str(error).startswith("pg_rewind:") and "rewinding from last common checkpoint" not in str(error):
             remove_durably(postgres.broken_marker)  # pg_rewind has ended by itself, and had not changed anything yet
         raise
+    _sync(postgres.data)
     remove_durably(postgres.broken_marker)
 
 
@@ -95,9 +100,10 @@ def _clone(members: Members, primary: Primary, *, keeps_old: bool) -> None:
     for leftover in (new, old):
         shutil.rmtree(leftover, ignore_errors=True)
     try:
-        arguments = [f"--pgdata={new}", "--wal-method=stream", "--checkpoint=fast", "--no-password"]
+        arguments = [f"--pgdata={new}", "--wal-method=stream", "--checkpoint=fast", "--no-password", "--no-sync"]
         postgres.run("pg_basebackup", *arguments, f"--dbname={members.conninfo(primary.name)}", limit=None)
         (new / "standby.signal").touch()
+        _sync(new)
         _put_in_place(postgres, new, old, keeps_old=keeps_old)
     finally:
         shutil.rmtree(new, ignore_errors=True)
@@ -120,5 +126,5 @@ def _put_in_place(postgres: Postgres, new: Path, old: Path, *, keeps_old: bool) 
             shutil.rmtree(child) if child.is_dir() and not child.is_symlink() else child.unlink()
         for child in new.iterdir():
             shutil.move(child, postgres.data / child.name)
-        os.sync()
+        _sync(postgres.data)
     remove_durably(postgres.broken_marker)  # this syncs the renames too
