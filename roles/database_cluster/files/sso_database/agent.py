@@ -150,15 +150,18 @@ class Agent:
             return
         if not self._silence_file.exists():
             self._silence_file.write_text(str(time.monotonic()))
-        silence = time.monotonic() - float(self._silence_file.read_text())
+        silence, is_full = time.monotonic() - float(self._silence_file.read_text()), self.postgres.is_disk_full()
         if primary:
             # Right after a promotion, the address has not moved yet. A new score would delay that.
-            if silence > MAX_SILENCE or self.postgres.is_disk_full():
+            if silence > MAX_SILENCE or is_full:
                 self._set_score(Score.UNFIT)
             with self._excusing_a_full_disk():
                 require_can_follow(self.postgres, copy, primary)
-        if self.pair and silence > MAX_SILENCE_IN_A_PAIR:
-            raise Failure(f"nothing was received from the primary for {silence:.0f} s, and it waits for this member with every write")
+        if self.pair:  # the primary waits for this member with every write, until it has stopped
+            if primary and is_full:
+                raise Failure(f"the disk of {self.postgres.data} is full, and nothing is received from the primary")
+            if silence > MAX_SILENCE_IN_A_PAIR:
+                raise Failure(f"nothing was received from the primary for {silence:.0f} s")
 
     @contextlib.contextmanager
     def _excusing_a_full_disk(self) -> Iterator[None]:
